@@ -57,9 +57,10 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The shop, changed so that two cores store and project gigabytes in minutes: a request reaches
- * many products, and a delivery is one write with a tagged event for each unit. The view has the
- * stock of each product. The setting {@code shop.note-bytes} gives the size of an event.
+ * A variant of the sample shop that can store and project gigabytes of events in minutes on two
+ * cores. One request addresses many products, and a delivery is a single write with one tagged
+ * event for each delivered unit. The view holds the stock of each product. The setting {@code
+ * shop.note-bytes} determines the size of an event.
  */
 public final class BulkShop extends AllDirectives {
   private static final View<Long> STOCK = View.of("stock", Long.class);

@@ -17,8 +17,9 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The shop with a job that all nodes run under one lock, about once a second. The job appends its
- * fencing token as a line to the file {@code shop.tokens}.
+ * Runs the sample shop together with a job that every node tries to run about once a second under a
+ * shared lock. The job appends the lock's fencing token as a line to the file named by the setting
+ * {@code shop.tokens}.
  */
 public final class LockingShop {
   private LockingShop() {}

@@ -16,10 +16,11 @@ import org.apache.pekko.cluster.typed.SingletonActor;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The shop with one more singleton, which keeps appending its node's number and its own id to the
- * file {@code shop.witness}. The lines of two instances that run at once are interleaved. A node
- * also appends its number to {@code shop.projection-witness} whenever its instances of the
- * projection have committed events.
+ * Runs the sample shop with an additional cluster singleton, so that a test can detect whether two
+ * instances of a singleton run at the same time. The singleton repeatedly appends its node's number
+ * and its own id to the file named by the setting {@code shop.witness}, so overlapping instances
+ * produce interleaved lines. Each node also appends its number to the file named by {@code
+ * shop.projection-witness} whenever its projection instances have committed events.
  */
 public final class WitnessedShop {
   private WitnessedShop() {}

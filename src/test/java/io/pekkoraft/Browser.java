@@ -22,8 +22,8 @@ import org.openqa.selenium.logging.LoggingPreferences;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /**
- * A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test
- * is skipped, except in CI, where it fails.
+ * Controls a headless Chromium or Chrome browser for tests. If the browser or its driver is not
+ * installed, the test is skipped, except in CI, where the test fails.
  */
 public final class Browser implements AutoCloseable {
   /** A viewport that is narrower than this emulates a mobile device. */

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A Cassandra server of the test's own, with the default superuser. With {@code -Dcassandra.port},
- * it is one that already runs on this host, which saves its start.
+ * Starts a Cassandra server for a test, with the default superuser. With {@code -Dcassandra.port},
+ * the test instead uses a server that is already running on that port of this host, which saves the
+ * startup time.
  */
 public record Cassandra(int port, Optional<Process> process) implements AutoCloseable {
   private static final Path JARS =

@@ -4,7 +4,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Commands for the JVMs that tests start. They are tuned for a cheap start, not for throughput. */
+/**
+ * Builds the command lines for the JVMs that tests start. The JVM options are tuned for fast
+ * startup rather than for throughput.
+ */
 public final class ChildJvm {
   public static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();

@@ -31,8 +31,9 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 
 /**
- * Starts and stops the nodes of a Pekko Cluster in one process. They run what users run: {@link
- * Account}s on Pekko's Cluster Sharding, with the replicated journal and downing by a quorum.
+ * Starts and stops the nodes of a Pekko Cluster in one process. The nodes are set up like a user's
+ * application: they run {@link Account} entities on Pekko's Cluster Sharding, with the library's
+ * replicated journal and its quorum-based downing provider.
  */
 public final class ClusterNodes implements AutoCloseable {
   private static final String DEFAULT_SETTINGS =

@@ -14,8 +14,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Actor systems that are connected over the loopback interface. Their journals are in memory,
- * unless the settings name another plugin.
+ * Starts actor systems in one process and connects them over the loopback interface, for tests that
+ * run the peers of a group on separate nodes. The nodes use in-memory journals, unless the settings
+ * select another journal plugin.
  */
 public final class ConnectedNodes implements AutoCloseable {
   private final Map<PeerId, ActorSystem<Void>> systems = new LinkedHashMap<>();

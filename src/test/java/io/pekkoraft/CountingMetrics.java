@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Adds up the metrics of the peers of each group. A test enables it with {@code
- * pekko-raft.monitoring.metrics}.
+ * A metrics factory for tests that adds up the metrics of all peers of a group. A test enables it
+ * with the setting {@code pekko-raft.monitoring.metrics}, and reads the totals with {@link
+ * #countersOf}.
  */
 public final class CountingMetrics implements RaftMetrics.Factory {
   private static final Map<String, Counters> GROUPS = new ConcurrentHashMap<>();

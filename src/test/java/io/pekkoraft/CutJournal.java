@@ -6,7 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Destroys the end of a journal. */
+/**
+ * Truncates segment files of a node's write-ahead log, to simulate a disk that has lost the most
+ * recent writes.
+ */
 public final class CutJournal {
   private CutJournal() {}
 

@@ -10,13 +10,14 @@ import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /**
- * Fails a test that hangs, so that it can't stall the build. Each test, constructor and lifecycle
- * method runs under a {@link Watchdog} with the limit {@code tests.timeout-minutes}, which the POM
- * sets. JUnit finds this extension as a service.
+ * A JUnit extension that fails a hanging test, so that the test cannot stall the build. Each test,
+ * constructor and lifecycle method runs under a {@link Watchdog} with the time limit {@code
+ * tests.timeout-minutes}, which the POM sets. JUnit discovers this extension through the service
+ * loader.
  *
- * <p>JUnit's own default timeout is not used, because it can't end a call of {@code
+ * <p>JUnit's own default timeout is not used, because it cannot abort a call of {@code
  * CompletableFuture.join()} or an endless loop, does not cover dynamic tests, and also counts the
- * time in which a test with a low priority waits for a processor.
+ * time that a low-priority test spends waiting for a processor.
  */
 public final class DefaultTimeout implements InvocationInterceptor {
   @Override

@@ -11,9 +11,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives the nodes of a test class four event loops, as they have on eight cores. On the two cores
- * of CI they would have one, which hides races between groups. Half of the node tests have this
- * annotation. A number of the {@link TestMatrix} takes precedence.
+ * Gives each node of the annotated test class four event loops for its TCP transport, as a node has
+ * on a machine with eight cores. On the two cores of a CI machine, a node would have only one event
+ * loop, which hides races between groups. About half of the tests with real nodes have this
+ * annotation. If the system property {@link TestMatrix#EVENT_LOOPS} is set for the test run, its
+ * value takes precedence.
  */
 @ExtendWith(FourEventLoops.SystemProperty.class)
 @Retention(RetentionPolicy.RUNTIME)

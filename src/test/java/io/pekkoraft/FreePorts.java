@@ -6,13 +6,14 @@ import java.net.ServerSocket;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Ports for nodes that run on this machine. A node listens on its Artery port, and on a second port
- * for the library's TCP transport (see {@code pekko-raft.node.tcp.port-offset}). Both ports are
- * outside of Linux's default range of ephemeral ports.
+ * Finds free ports for the nodes that tests run on this machine. A node listens on its Artery port,
+ * and on a second port for the library's TCP transport (see {@code
+ * pekko-raft.node.tcp.port-offset}); both ports are outside of Linux's default range of ephemeral
+ * ports.
  *
- * <p>Tests run in several processes, and a node may bind its port seconds after it was chosen. So
- * each process has a block of ports for itself. A process reserves its block by listening on the
- * block's lock port, which no other process can then bind.
+ * <p>Tests run in several processes, and a node may bind its port seconds after the port was
+ * chosen, so each process uses its own block of ports. A process reserves its block by listening on
+ * the block's lock port, which no other process can then bind.
  */
 public final class FreePorts {
   /** The default of {@code pekko-raft.node.tcp.port-offset}. */

@@ -7,8 +7,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks tests that take too long for {@code mvn verify}, and those that need other programs. They
- * run with {@code -Pfull}, with {@code -Pshort} as in CI, or when {@code -Dtest} names them.
+ * Marks a test as part of the full tier: the tests that a plain {@code mvn verify} omits because
+ * they take too long or need external programs. These tests run with {@code -Pfull}, with {@code
+ * -Pshort} (as in CI), or when {@code -Dtest} names them.
  */
 @Tag("full")
 @Retention(RetentionPolicy.RUNTIME)

@@ -5,14 +5,15 @@ import java.util.function.Consumer;
 import org.jetbrains.lincheck.Lincheck;
 
 /**
- * Runs a scenario with two threads many times under Lincheck's model checker. A test with ordinary
- * threads almost never hits a race whose window is a few instructions wide, and the simulator has
- * only one thread. Lincheck instead lets one thread run at a time, and switches threads at other
- * accesses to shared memory in each run. It tries the interleavings with the fewest switches first,
- * in the same order on each machine. A failure prints the interleaving.
+ * Runs a scenario with two threads many times under Lincheck's model checker, to find races that
+ * are only a few instructions wide. A test with ordinary threads almost never hits such a race, and
+ * the simulator has only one thread. Lincheck lets one thread run at a time and, in each run,
+ * switches threads at different accesses to shared memory. It tries the interleavings with the
+ * fewest switches first, in the same order on every machine, and prints the interleaving that
+ * fails.
  *
  * <p>The scenario must create all of its state itself, because it runs many times. It should use
- * JUnit's assertions, because Lincheck would have to instrument the many classes of AssertJ.
+ * JUnit's assertions rather than AssertJ, whose many classes Lincheck would have to instrument.
  */
 public final class Interleavings {
   /** Multiplies the number of interleavings of each scenario, for a longer search. */

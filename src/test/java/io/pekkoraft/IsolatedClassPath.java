@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
-/** Runs a program in a class loader with other dependencies than those of the tests. */
+/**
+ * Runs a program in a separate class loader whose class path differs from the class path of the
+ * tests. A test can thus remove a dependency, or replace it with another version.
+ */
 public final class IsolatedClassPath {
   private IsolatedClassPath() {}
 

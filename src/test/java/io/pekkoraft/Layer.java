@@ -3,8 +3,10 @@ package io.pekkoraft;
 import java.util.List;
 
 /**
- * The layers of docs/internals/architecture.md. Public types belong to layers too, so that no
- * facade leads upwards. Layers of the same height do not use each other.
+ * The layers of the architecture, as docs/internals/architecture.md describes them. A class may use
+ * only classes of its own layer and of layers with a lower height, so two layers of the same height
+ * must not use each other. The public packages also belong to layers, so that a lower layer cannot
+ * reach a higher layer through a public facade.
  */
 enum Layer {
   TOOL(14, "tool"),

@@ -7,8 +7,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test of the full tier that CI leaves out ({@code -Pshort}). {@code docs/evidence.md}
- * names the shorter test that CI runs in its place.
+ * Marks a long test that runs in the full tier (see {@link FullTier}), but not with {@code
+ * -Pshort}, the profile that CI uses. {@code docs/evidence.md} names the shorter test that CI runs
+ * instead.
  */
 @FullTier
 @Tag("long")

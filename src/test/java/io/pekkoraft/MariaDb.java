@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A MariaDB server of the test's own, without a password. With {@code -Dmysqld=PROGRAM}, it is
- * MySQL's own server instead.
+ * Starts a MariaDB server for a test, without a password. With {@code -Dmysqld=PROGRAM}, this class
+ * starts the given MySQL server program instead.
  */
 public final class MariaDb implements SqlServer {
   private final int port = FreePorts.next();

@@ -22,9 +22,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * A text to look for in files, also inside gzip, backups and RocksDB's tables. A table's reader
- * hides replaced values and deleted keys, so the raw bytes are searched too, for any third of the
- * text: LZ4 stores the first occurrence of random text literally.
+ * A distinctive text that a test stores and later searches for in files, for example to check that
+ * erased data is gone from the disk. The search also looks inside gzip-compressed archive segments,
+ * backups and RocksDB's SST files.
+ *
+ * <p>RocksDB's reader for SST files hides overwritten values and deleted keys, so the raw bytes of
+ * each file are searched as well, for any third of the text. This works despite compression,
+ * because LZ4 stores the first occurrence of a random text literally.
  */
 public record Marker(String text) {
   public static Marker random() {

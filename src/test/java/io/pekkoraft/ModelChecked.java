@@ -7,8 +7,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test class that uses {@link Interleavings}. These classes belong to the full tier, and
- * run in a JVM of their own. The name of such a class must end with {@code LincheckTest}.
+ * Marks a test class that uses {@link Interleavings}. Such classes belong to the full tier (see
+ * {@link FullTier}), and run in a JVM that is separate from the other tests. The name of such a
+ * class must end with {@code LincheckTest}.
  */
 @FullTier
 @Tag("lincheck")

@@ -18,8 +18,8 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 
 /**
- * An ordinary persistent actor, whose state is the concatenation of its events. It stops on
- * failure.
+ * A simple persistent actor for tests, whose events are texts and whose state is the concatenation
+ * of these texts. The actor stops if it fails.
  */
 public final class Notebook extends EventSourcedBehavior<Notebook.Write, String, String> {
   public static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -15,7 +15,11 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** A view with the keys "1", "2" and so on. Its source only counts, so it needs no events. */
+/**
+ * Provides a sample view (a read model in the event store) with the row keys "1", "2" and so on,
+ * and a projection that fills the view. The projection's source just generates numbers, so a test
+ * does not have to persist any events.
+ */
 public final class NumberedView {
   public static final ViewIndex<String, String> EMAIL = ViewIndex.text("email", row -> row);
   public static final View<String> VIEW = View.of("numbered", String.class).withIndex(EMAIL);

@@ -14,7 +14,11 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Starts actor systems as the guide does: by configuration alone. */
+/**
+ * Starts actor systems that use the library's persistence plugins, and terminates them when it is
+ * closed. As in the user guide, the systems are set up by configuration alone. Each system has a
+ * data directory below the directory that the test provides.
+ */
 public final class PersistenceSystems implements AutoCloseable {
   private final Path directory;
   private final ActorSystemSetup setup;

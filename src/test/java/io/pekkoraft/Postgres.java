@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A PostgreSQL server of the test's own, without a password. */
+/** Starts a PostgreSQL server for a test, without a password. */
 public final class Postgres implements SqlServer {
   private static final File VERSIONS = new File("/usr/lib/postgresql");
 

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Programs outside the JDK. A test that lacks one is skipped, but fails in CI. */
+/**
+ * Locates the external programs that some tests need. If a required program is not installed, the
+ * test is skipped, except in CI, where the test fails.
+ */
 public final class Programs {
   private Programs() {}
 

@@ -2,7 +2,10 @@ package io.pekkoraft;
 
 import java.util.List;
 
-/** A state machine whose commands publish values. Its state is the number of posted texts. */
+/**
+ * A state machine for tests whose commands publish values to subscribers. Its state is the number
+ * of texts that have been posted.
+ */
 public final class PublishingMachine extends StateMachine<PublishingMachine.Count> {
   public record Count(long texts) implements CborSerializable {}
 

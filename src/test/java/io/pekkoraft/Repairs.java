@@ -20,7 +20,8 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Makes the changes of {@code ctl cleanup} and {@code ctl replace-event} on a node, without HTTP.
+ * Lets a test perform the operations of the commands {@code ctl cleanup} and {@code ctl
+ * replace-event} directly on a node, without going through HTTP.
  */
 public final class Repairs {
   private final ActorSystem<?> system;

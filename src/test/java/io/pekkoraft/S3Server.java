@@ -16,7 +16,10 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** SeaweedFS on the loopback address, with one bucket. It gives its credentials to this JVM. */
+/**
+ * Starts an S3-compatible server (SeaweedFS) with one bucket on the loopback address. The server's
+ * credentials are set as system properties of this JVM, where the AWS SDK finds them.
+ */
 public final class S3Server implements AutoCloseable {
   public static final String BUCKET = "archives";
 

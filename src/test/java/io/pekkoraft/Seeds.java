@@ -1,6 +1,9 @@
 package io.pekkoraft;
 
-/** How many seeds a randomized test runs. */
+/**
+ * Determines how many seeds a randomized test runs, depending on the Maven profile and on {@code
+ * -Dsim.seeds}.
+ */
 public final class Seeds {
   private Seeds() {}
 

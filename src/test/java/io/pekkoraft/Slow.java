@@ -7,8 +7,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test class that takes 3 s or more, or the few methods that make it so. {@code mvn test}
- * leaves it out unless {@code -Dtest} names it, and {@code mvn verify} runs it.
+ * Marks a test class that takes 3 seconds or more, or the few methods that make a class that slow.
+ * {@code mvn test} omits the marked tests unless {@code -Dtest} names them, and {@code mvn verify}
+ * runs them.
  */
 @Tag(Slow.TAG)
 @Retention(RetentionPolicy.RUNTIME)

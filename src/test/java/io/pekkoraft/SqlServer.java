@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A database server of the test's own. */
+/**
+ * An SQL database server that a test has started for its own use, such as {@link Postgres} or
+ * {@link MariaDb}.
+ */
 public interface SqlServer extends AutoCloseable {
   /** The JDBC URL, which includes the user. */
   String url();

@@ -6,7 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
-/** Simulates a stalled disk: blocks the journal's thread after a sync until the stall ends. */
+/**
+ * Simulates a stalled disk through the metrics callback of the write-ahead log (WAL). After {@link
+ * #beginStall}, the callback blocks the WAL's thread after its next sync, until the test calls
+ * {@link #endStall}.
+ */
 public final class StallingMetrics implements WalMetrics, WalMetrics.Factory {
   private static volatile CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 

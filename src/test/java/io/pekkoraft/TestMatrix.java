@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The settings that a run of the tests may give as system properties. They replace the library's
- * defaults, so a test that names its own number of groups keeps it.
+ * The settings that a test run can vary through system properties: the number of groups in the
+ * event store, and the number of event loops of the TCP transport. The properties replace only the
+ * library's defaults, so a test that configures its own number of groups keeps that number.
  */
 public final class TestMatrix {
   public static final String GROUPS = "pekko-raft.event-store.groups";

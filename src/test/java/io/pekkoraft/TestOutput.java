@@ -24,10 +24,11 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Writes what each test class prints to a file in {@code target/test-logs}. The console gets only
- * the failures, each with its part of that file, and the times of slow classes, with a note on
- * those that lack {@link Slow}. JUnit finds this listener as a service. It does nothing without
- * {@code -Dtests.quiet=true}.
+ * A JUnit listener that redirects the output of each test class to a file in {@code
+ * target/test-logs}. The console shows only the failures, each with its part of that file, and the
+ * durations of slow classes, with a note if such a class is not marked {@link Slow}. JUnit
+ * discovers this listener through the service loader. The listener does nothing unless {@code
+ * -Dtests.quiet=true} is set.
  */
 public final class TestOutput implements TestExecutionListener {
   private static final boolean IS_QUIET = Boolean.getBoolean("tests.quiet");

@@ -5,7 +5,10 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.javadsl.RaftSettings;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The settings of an actor system, with changes for a test. */
+/**
+ * Creates {@link RaftSettings} for a test from the configuration of an actor system and the test's
+ * overrides.
+ */
 public final class TestSettings {
   private TestSettings() {}
 

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 
-/** A state machine that gives out fencing tokens, publishes them, and counts them. */
+/**
+ * A state machine for tests that issues, publishes and counts tickets. Each ticket contains the
+ * term and the log index of its command, so it can serve as a fencing token.
+ */
 public class Tickets extends StateMachine<Long> {
   public record Ticket(long count, long term, long index, long restoredAt)
       implements CborSerializable {

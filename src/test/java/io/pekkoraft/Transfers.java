@@ -8,8 +8,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Changes the leader for tests that need a new one. A leader abandons a transfer after an election
- * timeout, so a busy machine may need several.
+ * Transfers leadership for tests that need a new leader, and retries until a transfer succeeds. A
+ * leader aborts a transfer after an election timeout, so several attempts may be needed on a busy
+ * machine.
  */
 public final class Transfers {
   private Transfers() {}

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the example of jobs.md with the settings of that page. */
+/** Runs the example job from docs/journal/jobs.md, with the settings that the page shows. */
 @FullTier
 class BonusJobTest {
   private static final String CLUSTER =

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/raft/how-it-works.md leads to code that exists. */
+/** Checks that the classes, methods and tests to which docs/raft/how-it-works.md refers exist. */
 class HowItWorksTest {
   private static final Path PAGE = Path.of("docs/raft/how-it-works.md");
   private static final Path TESTS = Path.of("src/test/java/io/pekkoraft");

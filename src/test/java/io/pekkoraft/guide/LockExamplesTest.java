@@ -18,7 +18,7 @@ import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The examples of locks.md. */
+/** Contains and runs the code examples of docs/raft/locks.md. */
 class LockExamplesTest {
   private static final class Invoices {
     private volatile boolean shouldStop;

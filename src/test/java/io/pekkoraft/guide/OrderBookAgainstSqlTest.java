@@ -43,7 +43,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each statement in tables.md does in PostgreSQL what its replacement does in a projection. */
+/**
+ * Checks that each SQL statement in docs/journal/tables.md has the same result as the projection
+ * code that replaces it. The test runs the statements in PostgreSQL, feeds the same events to the
+ * projection, and compares the results of the queries.
+ */
 @FullTier
 class OrderBookAgainstSqlTest {
   private static final int CUSTOMERS = 20;

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The unit test that tables.md shows. */
+/**
+ * Tests the projection handler of {@link OrderBook} with in-memory tables. This is the unit test
+ * that docs/journal/tables.md shows.
+ */
 class OrderBookTest {
   private static final ActorTestKit KIT = ActorTestKit.create(ConfigFactory.empty());
 

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Probes play p2 and p3 for the real peer p1. */
+/**
+ * Contains the example tests of docs/raft/probes.md. In each test, p1 is a real peer, and test
+ * probes act as the peers p2 and p3.
+ */
 class PeerProbeTest {
   static final PeerId P1 = PeerId.of("p1");
   static final PeerId P2 = PeerId.of("p2");

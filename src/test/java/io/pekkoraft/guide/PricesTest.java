@@ -29,7 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The examples of notifications.md and leader-actor.md. */
+/** Runs the code examples of docs/raft/notifications.md and docs/raft/leader-actor.md. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PricesTest {

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of projections.md and views.md, with the stock offset table. */
+/**
+ * Runs the examples of docs/journal/projections.md and docs/journal/views.md, with Pekko
+ * Projection's standard offset table.
+ */
 @FullTier
 class ProjectionsTest {
   private static final int ACCOUNTS = 20;

@@ -26,8 +26,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * Compiles each Java block of the README and of the journal's entrance page as a file, with nothing
- * added, and runs it in a JVM.
+ * Checks the Java examples in README.md and docs/journal/README.md. The test compiles each code
+ * block as a source file, without adding anything, and runs it in a JVM.
  */
 @Slow
 class ReadmeTest {

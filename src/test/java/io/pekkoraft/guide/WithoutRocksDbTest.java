@@ -39,7 +39,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDB;
 
-/** What docs/reference/dependencies.md promises to an application without a usable RocksDB. */
+/**
+ * Tests the behavior that docs/reference/dependencies.md promises to an application whose RocksDB
+ * library is missing, too old, or built for another platform.
+ */
 @FullTier
 class WithoutRocksDbTest {
   @TempDir private Path directory;

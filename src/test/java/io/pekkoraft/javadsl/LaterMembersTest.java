@@ -28,7 +28,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Nodes whose map has only the founders of a group, while the group gains other members. */
+/**
+ * Tests that nodes find the members that join a group later, although their map of peer addresses
+ * contains only the group's founding members.
+ */
 @FullTier
 class LaterMembersTest {
   private static final PeerId N1 = PeerId.of("n1");

@@ -43,7 +43,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The leader's actor beside a real peer. The simulator has elections and partitions. */
+/**
+ * Tests the leader's actor, which is an application actor that runs on a node while the node's peer
+ * is the leader. These tests use a real peer. The simulation tests cover elections and partitions.
+ */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LeaderActorTest {

@@ -45,7 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pekko's {@code ManualTime} drives the timers of peers and clients. */
+/**
+ * Tests that Pekko's {@code ManualTime} drives the timers of peers and clients, so that an
+ * application's tests can control the time.
+ */
 @Slow
 class ManualTimeTest {
   private static final Set<PeerId> THREE = PeerId.setOf("p1", "p2", "p3");

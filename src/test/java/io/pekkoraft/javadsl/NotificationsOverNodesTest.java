@@ -27,7 +27,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Notifications and the leader's actor between real nodes. The simulator has the other faults. */
+/**
+ * Tests, on real nodes, that subscribers keep receiving a state machine's notifications when the
+ * leader's node stops, and that the application actor that runs beside the leader moves to the new
+ * leader. The simulation tests cover the other faults.
+ */
 @Slow
 class NotificationsOverNodesTest {
   private static final String SETTINGS =

@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the public entry points reject null for every argument, as {@code NullMarked} says.
+ * Tests that the public entry points reject null for every argument, as their {@code NullMarked}
+ * annotation declares.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NullArgumentsTest {

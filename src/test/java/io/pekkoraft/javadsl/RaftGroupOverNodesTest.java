@@ -41,7 +41,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A plain group between real nodes. The simulator has the faults of the protocol. */
+/**
+ * Tests a plain group (a Raft group whose peers the application spawns itself) whose peers run on
+ * separate real nodes. The simulation tests cover how the protocol handles faults.
+ */
 @FullTier
 @FourEventLoops
 class RaftGroupOverNodesTest {

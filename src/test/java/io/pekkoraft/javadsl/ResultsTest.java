@@ -30,7 +30,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
-/** Queries and results behave the same on the leader's node as on another node. */
+/**
+ * Tests that queries and their results behave the same on the leader's node as on another node,
+ * where they have to cross the network.
+ */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ResultsTest {

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The stream of a subscription, with Jackson. The simulator has the faults of the group. */
+/**
+ * Tests the stream of a subscription to the values that a state machine publishes, with Jackson
+ * serialization. The simulation tests cover faults of the Raft group.
+ */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public class SubscribeTest {

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A test whose default journal is in memory does not write to the data directory unawares. */
+/**
+ * Tests which journal the peers use when an application's test configures an in-memory journal as
+ * Pekko's default. Such a test must not write to the data directory unexpectedly.
+ */
 @Slow
 class TestJournalTest {
   private static final PeerId P1 = PeerId.of("p1");

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a real group does with a state that it could not restore from a snapshot. */
+/**
+ * Tests what a real Raft group does when its state machine has a state that could not be restored
+ * from a snapshot.
+ */
 class UnrestorableStateTest {
   private static final PeerId PEER = PeerId.of("p1");
   private static final String NOTE = "x".repeat(20_000);

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Real threads, which the application blocks, and a clock that only the test advances. */
+/**
+ * Tests that locks keep working while the application blocks threads in its callbacks and jobs. The
+ * tests use real threads, and a clock that only the test advances.
+ */
 @Slow
 class BlockedCallbacksTest {
   /** More than the threads of the client dispatcher, and of Pekko's blocking dispatcher. */

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The rules by which a client decides how long it holds a lock. */
+/** Tests the rules by which a client decides how long it may rely on holding a lock. */
 class KnownClaimTest {
   private static final long SECOND = 1_000_000_000;
   private static final TimeToLive TTL = new TimeToLive(Duration.ofSeconds(10), 0.05);

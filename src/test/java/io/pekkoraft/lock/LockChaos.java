@@ -16,9 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Clients contend for two locks under all faults of {@link Chaos}. They wait, try, time out, cancel
- * and release at random. In addition, holders are paused and cut off for longer than their time to
- * live. {@link SimulatedLocks} checks each grant.
+ * A simulation in which clients contend for two locks under all the faults of {@link Chaos}. At
+ * random, the clients wait for a lock, try to acquire it without waiting, time out, cancel their
+ * requests and release the lock. In addition, lock holders are paused or partitioned for longer
+ * than the time to live of their lock. {@link SimulatedLocks} checks each grant.
  */
 public final class LockChaos {
   private static final List<String> NAMES = List.of("printer", "scanner");

@@ -28,7 +28,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Locks when their client's node shuts down, and when their group is replaced. */
+/**
+ * Tests what happens to the holders and waiters of a lock when their client's node shuts down, and
+ * when the Raft group that manages the locks is deleted and created again. The tests use real actor
+ * systems and a group of one peer.
+ */
 @Slow
 class LockLifecycleTest {
   private final ActorTestKit kit =

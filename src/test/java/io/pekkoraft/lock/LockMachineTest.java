@@ -21,7 +21,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Calls the handlers of the {@link LockMachine} without a group. */
+/**
+ * Tests the rules of {@link LockMachine}, the state machine behind the distributed locks. The tests
+ * call its handlers directly, without a Raft group.
+ */
 class LockMachineTest {
   private static final String LOCK = "printer";
   private static final Duration TTL = Duration.ofSeconds(10);

@@ -21,7 +21,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One short simulation for each promise of the locks, with five peers and the shortest TTL. */
+/**
+ * Provides one short simulated scenario for each guarantee of the distributed locks. The scenarios
+ * run on {@link SimulatedLocks}, with five peers and the shortest permitted time to live (TTL).
+ */
 public final class LockScenarios {
   private static final String LOCK = "printer";
 

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Runs the production locks in the simulator. */
+/**
+ * Tests the distributed locks by running their production code in the deterministic simulator, for
+ * example in the scenarios of {@link LockScenarios}.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Pekko's own users of a lease, on real actor systems. */
+/**
+ * Tests {@link RaftLease}, the implementation of Pekko's lease API, on real actor systems. The
+ * tests call the API directly, and also through Cluster Singleton and Cluster Sharding.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class RaftLeaseTest {

@@ -32,8 +32,10 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * A simulated group of {@link LockMachine}s, with the production {@link Locks} in the process of
- * each peer. It checks the promises of the locks at each grant.
+ * A test fixture that simulates a Raft group of {@link LockMachine}s, and runs the production
+ * {@link Locks} client in the process of each peer. At each grant, the fixture checks the
+ * guarantees of the locks: no two holders have the same fencing token, and no earlier holder still
+ * believes that it holds the lock.
  */
 final class SimulatedLocks {
   static final Duration TTL = TimeToLive.MIN;

@@ -40,7 +40,11 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** Compares a cluster with its model while no client writes. The requests use the nodes in turn. */
+/**
+ * Checks that the entities, queries and views of a cluster match the {@link Model}, which records
+ * what the event store must contain. The checks run while no client writes, and send their requests
+ * to the nodes in turn.
+ */
 record Checks(Nodes nodes, Model model) {
   void all() throws Exception {
     var recovered = recoverEntities();

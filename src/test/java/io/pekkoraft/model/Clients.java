@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
-/** Threads that write through all nodes during a step. Each entity belongs to one of them. */
+/**
+ * The client threads that write to entities through all nodes while a {@link Step} of the model
+ * test runs. Each entity is assigned to one thread, so no two threads write to the same entity.
+ */
 final class Clients implements AutoCloseable {
   private static final int THREADS = 3;
   private static final int PAUSE_MILLIS = 200;

@@ -12,9 +12,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs random steps on real nodes. {@code -Dmodel.seed} is the first seed, {@code -Dmodel.seeds}
- * their number, {@code -Dmodel.rounds} the length of each run, and {@code -Dmodel.nodes} the size
- * of the cluster. A seed repeats the steps, but not the timing of the threads.
+ * Runs a random sequence of faults and operator actions on real nodes, and compares the cluster
+ * with a {@link Model} of the expected data after each step. {@code -Dmodel.seed} sets the first
+ * seed, {@code -Dmodel.seeds} the number of seeds, {@code -Dmodel.rounds} the length of each run,
+ * and {@code -Dmodel.nodes} the size of the cluster. The same seed reproduces the steps, but not
+ * the timing of the threads.
  */
 @FullTier
 class ClusterModelTest {

@@ -4,7 +4,7 @@ import io.pekkoraft.model.History.Stored;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Sequence;
 
-/** An event that a query has delivered. */
+/** An event that a persistence query has delivered, together with its offset. */
 record Delivery(Stored event, long offset) {
   static Delivery of(EventEnvelope envelope) {
     return new Delivery(

@@ -14,7 +14,10 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
 
-/** A persistent actor of the tested application. It uses nothing but Pekko's API. */
+/**
+ * Identifies one entity of the application that the model test runs, and defines its persistent
+ * actor. The actor uses only Pekko's API, and no API of this library.
+ */
 record Entity(Type type, String name) {
   static final List<String> TAGS = List.of("red", "green");
   static final String STATE_TAG = "states";

@@ -15,12 +15,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The model of one entity: all versions that it has had. One thread uses it at a time.
+ * The model of one entity, which records all versions that the entity has had. Only one thread may
+ * use a history at a time.
  *
- * <p>A write that has failed may have been stored, and may still be stored later. It therefore
- * stays pending until a reply shows which write has got its sequence number. If the writes A and B
- * of number 8 both fail, a recovery may find number 7, A or B. Once it has found A, both 7 and B
- * are errors.
+ * <p>A write that has failed may have been stored, or may still be stored later, so it stays
+ * pending until a reply shows which write received its sequence number. For example, if the writes
+ * A and B both fail for sequence number 8, a recovery may find version 7, A or B; after a recovery
+ * has found A, finding either 7 or B is an error.
  */
 final class History {
   /** The result of one atomic write. Deletions and the first version have no events. */

@@ -2,7 +2,10 @@ package io.pekkoraft.model;
 
 import java.time.Instant;
 
-/** The time in which an operation has taken effect, at an instant that the test can't know. */
+/**
+ * The time interval within which an operation took effect. The model test compares intervals
+ * because it cannot observe the exact instant.
+ */
 record Interval(Instant begin, Instant end) {
   private static final Instant ORIGIN = Instant.now();
   private static final long ORIGIN_NANOS = System.nanoTime();

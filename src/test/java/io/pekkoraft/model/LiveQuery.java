@@ -11,8 +11,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
 
 /**
- * A query by tag that runs through the faults, as that of a projection does. When its node has
- * stopped, it continues on another one after its last offset.
+ * A live {@code eventsByTag} query that keeps running across the faults of the model test, as the
+ * query of a projection does. If the node that runs the query has stopped, the query resumes on
+ * another node after the last offset that it delivered.
  */
 final class LiveQuery {
   private static final String TAG = Entity.TAGS.get(0);

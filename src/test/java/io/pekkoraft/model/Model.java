@@ -18,7 +18,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** What the store must contain. Between two steps no write is pending, so it is exact. */
+/**
+ * The expected contents of the event store in the model test, with one {@link History} for each
+ * entity. Between two steps of the test, no write is pending, so the model then describes the
+ * contents exactly.
+ */
 final class Model {
   static final int ENTITIES_PER_TYPE = 4;
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The model must accept each legal outcome, however rare it is in a run, and no other. */
+/**
+ * Tests the {@link Model} itself, without a cluster. The model must accept every legal outcome,
+ * even an outcome that is rare in a real run, and must reject all other outcomes.
+ */
 class ModelTest {
   private final Model model = Model.empty();
   private final History history = model.histories().get(0);

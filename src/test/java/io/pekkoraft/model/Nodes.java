@@ -37,7 +37,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.projection.ProjectionBehavior;
 
-/** One cluster in this JVM, configured as the guide says. A restore founds another one. */
+/**
+ * The cluster of the model test: real nodes in this JVM, configured as the user guide describes.
+ * After a restore, the test bootstraps a new cluster, which is a new instance of this class.
+ */
 final class Nodes implements AutoCloseable {
   static final int COUNT = Integer.getInteger("model.nodes", 3);
 

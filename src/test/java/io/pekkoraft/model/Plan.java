@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
 
-/** Derives the steps of a run from its seed. More rounds only add steps at the end. */
+/**
+ * Derives the list of {@link Step}s for one run of the model test from the run's seed. With the
+ * same seed, a higher number of rounds only appends steps and leaves the earlier steps unchanged.
+ */
 final class Plan {
   private static final int MAX_GROUPS = 4;
 

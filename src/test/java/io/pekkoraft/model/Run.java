@@ -11,7 +11,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** Executes steps on a cluster, and checks it after each. A restore replaces cluster and model. */
+/**
+ * One run of the model test, which executes {@link Step}s on a cluster and compares the cluster
+ * with the {@link Model} after each step. A step that restores from a backup or from the archive
+ * replaces both the cluster and the model.
+ */
 final class Run implements AutoCloseable {
   /** What happens while clients write. */
   interface Action {

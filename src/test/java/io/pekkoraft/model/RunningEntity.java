@@ -17,7 +17,10 @@ import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** A new actor for an entity on one node, which therefore recovers from the store. */
+/**
+ * Starts a new actor for an {@link Entity} on one node, and sends reads and writes to that actor.
+ * Because the actor is new, it first recovers its state from the event store.
+ */
 final class RunningEntity implements AutoCloseable {
   private final CompletableFuture<Reply> stopped = new CompletableFuture<>();
   private final ActorRef<Command> parent;

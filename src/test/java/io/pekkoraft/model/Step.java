@@ -33,8 +33,8 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * A fault, or an operator's action. It begins on a healthy cluster, and ends with all nodes
- * running.
+ * One step of the model test: a fault or an operator's action. A step starts on a healthy cluster,
+ * and leaves all nodes running when it completes.
  */
 sealed interface Step {
   void apply(Run run) throws Exception;

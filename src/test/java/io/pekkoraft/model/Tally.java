@@ -28,10 +28,11 @@ import org.apache.pekko.projection.eventsourced.EventEnvelope;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 
 /**
- * A row of the tested application's view. Its projection has an instance for each tag. All add to
- * one total, and each has a row for each ledger, which some events delete.
+ * A row of the first view of the model test's application, which counts events. The view's
+ * projection has one instance for each tag. All instances add to one shared total row. Each
+ * instance also maintains one row for each ledger entity, and deletes that row on certain events.
  *
- * @param sum of the events' serials, which are random
+ * @param sum the sum of the events' serial numbers, which are random
  */
 record Tally(int events, long sum) implements CborSerializable {
   static final ViewIndex<Tally, Number> SUM = ViewIndex.number("sum", Tally::sum);

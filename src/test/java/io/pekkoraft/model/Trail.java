@@ -23,11 +23,12 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 
 /**
- * A row of the tested application's second view, which lists the events of a sensor. Its projection
- * reads by slices, and retention deletes its events all the time.
+ * A row of the second view of the model test's application, which lists the events of one sensor
+ * entity. The view's projection reads events by slices, while Pekko's retention continually deletes
+ * those events.
  *
- * @param serials of the events, in the order in which they were applied
- * @param versions of the releases that have applied them
+ * @param serials the serial numbers of the events, in the order in which the events were applied
+ * @param versions the versions of the application releases that applied the events
  */
 record Trail(List<Long> serials, List<Integer> versions) implements CborSerializable {
   static final String NAME = "trails";

@@ -18,7 +18,10 @@ import java.util.concurrent.ExecutionException;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Compares the view of {@link Trail} with the model, while no client writes. */
+/**
+ * Checks that the view with the {@link Trail} rows, which lists the events of each sensor entity,
+ * matches the {@link Model}. The checks run while no client writes.
+ */
 record TrailChecks(Nodes nodes, Model model) {
   private static final Duration WAIT = Duration.ofSeconds(10);
 

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the archive. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the archive, which is
+ * the continuous backup for point-in-time recovery.
+ */
 final class ArchiveMutants {
   private static final String PREFIX = "own: a trusted instant restores the writes before it";
   private static final String STAYS = "own: an offered instant stays for its retention";

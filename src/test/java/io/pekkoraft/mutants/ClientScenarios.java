@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Scenarios (simulated test scenarios) of clients that retry commands and read in sessions (thesis
- * §6.3).
+ * Simulated scenarios in which clients retry commands and read in sessions (thesis §6.3). The
+ * mutation tests run them through {@link Scenario}.
  */
 final class ClientScenarios {
   private ClientScenarios() {}

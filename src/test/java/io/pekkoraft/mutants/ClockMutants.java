@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the rules about time. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in cluster time, which is
+ * the wall-clock time that a majority of the nodes confirms. The list also covers the event offsets
+ * and the searches by time that rely on cluster time.
+ */
 final class ClockMutants {
   private static final String TRUSTED = "own: a trusted reading is true";
   private static final String OFFSETS = "own: a wrong clock does not move the offsets";

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the copy of a replica from another node. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that copies a
+ * replica of the event store from another node.
+ */
 final class CopyMutants {
   private static final String EXACT = "own: a copy has exactly the data of its source";
   private static final String RESUME = "own: a copy survives an election and a restart";

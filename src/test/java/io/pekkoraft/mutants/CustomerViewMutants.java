@@ -6,8 +6,9 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.stream.Stream;
 
 /**
- * Mutants that show that each rule of {@code CustomerViewOracle}, which sees only the public API,
- * would notice a broken promise. Unit tests catch more mutants of the same code.
+ * Lists the {@link Mutant}s (deliberate mistakes) that show that each rule of {@code
+ * CustomerViewOracle} detects a violated guarantee. That oracle checks the views of a simulated
+ * application through the public API only. Unit tests catch further mutants of the same code.
  */
 final class CustomerViewMutants {
   private static final String EXACT =

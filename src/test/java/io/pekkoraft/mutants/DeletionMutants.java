@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the deletions that wait for projections. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that retains
+ * deleted events until the projections have processed them.
+ */
 final class DeletionMutants {
   private static final String WAIT = "own: a projection gets deleted events, or reports a gap";
   private static final String HIDDEN = "own: only a projection sees a deleted event";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) for each rule of the disaster simulation. */
+/**
+ * Lists {@link Mutant}s (deliberate mistakes that a test must detect) for each rule that the
+ * disaster recovery simulation checks. For example, a failover to a standby cluster must lose no
+ * more data than its command reports.
+ */
 final class DisasterMutants {
   private static final String ONE = "own: two clusters accept writes only after a warning";
   private static final String REPORT = "own: a failover loses no more than its command reports";

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in downing by a quorum. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the library's downing
+ * provider, which uses a Raft quorum to decide which members must leave the Pekko Cluster.
+ */
 final class DowningMutants {
   private static final String ONE_SIDE = "own: a member has stopped before the others take over";
   private static final String NO_HARM = "own: a healthy member stays";

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the founding of a Pekko Cluster. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that
+ * bootstraps a Pekko Cluster. Each mutant breaks the rule that the nodes never form two clusters.
+ */
 final class FoundingMutants {
   private static final String ONE_CLUSTER = "own: the nodes never form two Pekko Clusters";
   private static final String FOUNDER = "internal/cluster/placement/cluster/ClusterFounder.java";

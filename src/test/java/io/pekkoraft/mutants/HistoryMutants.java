@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants with which a new release changes the outcome of commands that are in the log. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) that cause a new release
+ * to change the outcome of commands that are already in the Raft log.
+ */
 final class HistoryMutants {
   private static final String RULE = "own: a release does not change an acknowledged result";
   private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";

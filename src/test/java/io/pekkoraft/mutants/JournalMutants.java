@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the event store's writer, feeds, deletions and backups. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the event store's
+ * writer (the actor that validates requests and proposes batches), feeds (the ordered entries that
+ * queries read), deletions and backups.
+ */
 final class JournalMutants {
   private static final String ANSWER = "own: the answer to a request is true";
   private static final String FEED = "own: a feed has each stored event once";

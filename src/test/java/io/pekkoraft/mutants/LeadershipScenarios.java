@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /**
- * Scenarios (simulated test scenarios) of leader priorities, stalled disks and leadership
- * transfers.
+ * Simulated scenarios of leader priorities, stalled disks and leadership transfers. The mutation
+ * tests run them through {@link Scenario}.
  */
 final class LeadershipScenarios {
   private LeadershipScenarios() {}

@@ -6,8 +6,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.stream.Stream;
 
 /**
- * Mutants of the main promises that projections make to an application. They show that the oracles
- * of the random simulation, which see only rows, reads and statuses, would notice a broken promise.
+ * Lists the {@link Mutant}s (deliberate mistakes) that break the main guarantees that projections
+ * give to an application. They show that the checks of the randomized simulation {@code
+ * LedgerChaos} detect a violated guarantee, although these checks see only rows, reads and
+ * statuses.
  */
 final class LedgerMutants {
   private static final String EXACT =

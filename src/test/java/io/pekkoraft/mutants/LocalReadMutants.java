@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the reads of handlers from their node's own replica. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in local reads, in which
+ * a projection handler reads the rows of its view from the replica on its own node.
+ */
 final class LocalReadMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String FAILURES = "own: only linearizable reads can make a handler fail";

@@ -16,8 +16,8 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Scenarios (simulated test scenarios) of peers that are added, removed, or lose their disks (§6,
- * thesis §4).
+ * Simulated scenarios in which peers are added, are removed, or lose their disks (§6, thesis §4).
+ * The mutation tests run them through {@link Scenario}.
  */
 final class MembershipScenarios {
   private static final PeerId NEW_PEER = PeerId.of("new");

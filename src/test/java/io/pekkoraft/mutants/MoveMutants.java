@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the moves of replicas. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that plans
+ * and executes the move of a replica from one node to another.
+ */
 final class MoveMutants {
   private static final String AVAILABLE = "own: a group serves while its replicas move";
   private static final String ONE_QUORUM =

@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Finds outdated mutants without compiling or running them, which {@link MutantTest} does. */
+/**
+ * Checks that the edits of each {@link Mutant} still match the source code. This test finds
+ * outdated mutants quickly because, unlike {@link MutantTest}, it neither compiles nor runs them.
+ */
 class MutantEditsTest {
   @Test
   @DisplayName("the edits of each mutant match the source")

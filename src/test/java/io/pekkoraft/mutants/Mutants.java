@@ -6,7 +6,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The list of all mutants: deliberate mistakes in the source, which scenarios must reveal. */
+/**
+ * The list of all {@link Mutant}s. A mutant is a deliberate mistake in the main source code that a
+ * test scenario must detect.
+ */
 final class Mutants {
   /** The unchanged source, with which no scenario may fail. */
   static final Mutant NONE = mutant("none", "nothing", Scenario.CHAOS);

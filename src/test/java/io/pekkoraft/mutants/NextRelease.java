@@ -9,7 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A build that supports one more format version, whose events this build can't read. */
+/**
+ * Builds a stand-in for the next release of the library, for tests of rolling upgrades. The
+ * stand-in is compiled from edited copies of a few source files. It supports one more format
+ * version than the current code, and the current code cannot read events that are stored in that
+ * format.
+ */
 public final class NextRelease {
   public static final int VERSION = FormatVersions.SUPPORTED.newest() + 1;
 

@@ -6,7 +6,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Mutants that break the rules of notifications and of the leader's actor. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in notifications and in
+ * the leader's actor. Notifications carry the values that commands publish to subscribers. The
+ * leader's actor is an application actor that runs on a node while that node's peer is the leader.
+ */
 final class NotificationMutants {
   private static final String ONCE = "own: a subscriber gets each value once, or an error";
   private static final String GOES_ON = "own: a subscriber that has missed nothing goes on";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the order over all groups. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that gives
+ * queries one order of events across all Raft groups of the event store. That order relies on each
+ * group's watermark, which is an offset up to which the group will commit no further write.
+ */
 final class OrderMutants {
   private static final String PROMISE = "own: no write commits below a watermark";
   private static final String CAUSE = "own: an effect follows its cause";

@@ -17,7 +17,10 @@ import io.pekkoraft.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
 
-/** Scenarios (simulated test scenarios) for the safety rules of the Raft paper and the thesis. */
+/**
+ * Simulated scenarios for the safety rules of the Raft paper and the thesis. The mutation tests run
+ * them through {@link Scenario}.
+ */
 final class PaperScenarios {
   private PaperScenarios() {}
 

@@ -6,7 +6,9 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.stream.Stream;
 
 /**
- * Mutants (deliberate mistakes) in the plugins of Pekko Persistence. Simulated nodes reveal them.
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the library's Pekko
+ * Persistence plugins. The mutants are detected by scenarios that run the plugins on simulated
+ * nodes.
  */
 final class PluginMutants {
   private static final String DURABLE = "own: an acknowledged write is stored, once";

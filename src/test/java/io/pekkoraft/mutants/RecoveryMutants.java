@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the recovery of a lost quorum and in the repair commands. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the recovery of a
+ * group that has lost its quorum, and in the operator's repair commands, such as the cleanup of
+ * entities.
+ */
 final class RecoveryMutants {
   private static final String ONE_HISTORY =
       "own: two groups of one history accept writes only after a warning";

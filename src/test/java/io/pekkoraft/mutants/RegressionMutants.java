@@ -6,9 +6,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.stream.Stream;
 
 /**
- * Mutants that bring back bugs which a search with new seeds has found. The seed that found a bug
- * does something else after any change of the code, so replaying it would prove nothing. Each of
- * these mutants is caught by a unit test or a scenario that needs no particular seed.
+ * Lists the {@link Mutant}s (deliberate mistakes) that reintroduce bugs that were found by running
+ * the simulations with new random seeds. The seed that found a bug produces a different run after
+ * any change to the code, so replaying that seed would prove nothing. Instead, each of these
+ * mutants is caught by a unit test or a scenario that needs no particular seed.
  */
 final class RegressionMutants {
   private static final String PROMPT_COPY = "own: a copy continues soon after a fault has ended";

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in changing the number of groups. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in regrouping, which
+ * rewrites the data of the event store for a different number of Raft groups.
+ */
 final class RegroupingMutants {
   private static final String SAME_DATA = "own: new groups have exactly the data of the old ones";
   private static final String ONE_ORDER = "own: readers see one order across a regrouping";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the rebuild of a view, and in what two releases may write. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the rebuild of a view
+ * (a read model that a projection fills), and in the rules for what an older and a newer release of
+ * an application may write to the same view.
+ */
 final class ReleaseMutants {
   private static final String KEPT = "own: an older release drops nothing that a newer has written";
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in what views have of entities that are deleted or erased. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in how views (the read
+ * models that projections fill) handle the events and rows of entities that an operator deletes or
+ * erases.
+ */
 final class RemovalMutants {
   private static final String WHOLE =
       "own: a view has all of a removed entity or nothing, or says that it is incomplete";

@@ -13,7 +13,8 @@ import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
 
 /**
- * Scenarios (simulated test scenarios) of peers that lose the end of their log or their snapshot.
+ * Simulated scenarios in which peers lose the end of their log or their snapshot, and must be
+ * repaired. The mutation tests run them through {@link Scenario}.
  */
 final class RepairScenarios {
   private static final int ALL_WRITES = 1000;

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mistakes in how a replica keeps its directory, its checkpoints and its retained batches. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in how a replica of the
+ * event store manages its directory, its checkpoints, and the batches of writes that it retains for
+ * later readers.
+ */
 final class ReplicaMutants {
   private static final String POWER_CUT = "own: a power cut leaves the old data or the new";
   private static final String EXACT = "own: a copy equals its source";
@@ -70,7 +74,10 @@ final class ReplicaMutants {
             "an erasure does not wait for the retained batches",
             ERASURE,
             Scenario.NODE_STORE,
-            edit(PACKAGE + "RetainedBatches.java", "return !writeMarkers.isEmpty();", "return false;")),
+            edit(
+                PACKAGE + "RetainedBatches.java",
+                "return !writeMarkers.isEmpty();",
+                "return false;")),
         mutant(
             "a checkpoint retains no batches after a restart",
             RETAINED,

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Operations that the scenarios (simulated test scenarios) share. */
+/** Helper methods and settings that the simulated scenarios of the mutation tests share. */
 final class ScenarioDsl {
   /**
    * Settings with low limits. A size limit of one byte allows only one entry per message, and one

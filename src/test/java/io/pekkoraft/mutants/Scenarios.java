@@ -18,7 +18,10 @@ import io.pekkoraft.testkit.Registers;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Basic scenarios (simulated test scenarios) of elections, replication and reads. */
+/**
+ * Basic simulated scenarios of elections, replication and reads. The mutation tests run them
+ * through {@link Scenario}.
+ */
 final class Scenarios {
   private Scenarios() {}
 

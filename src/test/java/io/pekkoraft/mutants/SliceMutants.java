@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in how slices move between the instances of a projection. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the handover of slices
+ * from one instance of a projection to another, for example after the number of instances has
+ * changed.
+ */
 final class SliceMutants {
   private static final String ONCE = "own: each slice continues where its former owner has stopped";
   private static final String PROGRESS = "own: instances do not fight over slices";

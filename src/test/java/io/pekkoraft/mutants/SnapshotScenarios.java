@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
 
-/** Scenarios (simulated test scenarios) of snapshots and log compaction (§7). */
+/**
+ * Simulated scenarios of snapshots and log compaction (§7). The mutation tests run them through
+ * {@link Scenario}.
+ */
 final class SnapshotScenarios {
   private static final String FREQUENT_SNAPSHOTS =
       "snapshots { min-entries = 5, max-entries = 5, keep-size = 0, resend-after-heartbeats = 3"

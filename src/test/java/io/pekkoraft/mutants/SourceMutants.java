@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the checks of a projection's source and of its entity types. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the checks that a
+ * projection's source delivers its envelopes in order, and in the rules for the entity types that a
+ * projection reads.
+ */
 final class SourceMutants {
   private static final String OFFSET =
       "own: a stored offset passes no event that was not delivered";

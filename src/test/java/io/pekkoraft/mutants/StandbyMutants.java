@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the standby and its promotion. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the standby and its
+ * promotion. A standby is a set of data directories that is continuously restored from a cluster's
+ * backup archive, and a promotion turns the standby into a new cluster.
+ */
 final class StandbyMutants {
   private static final String CUT = "own: all directories of a new cluster have the same cut";
   private static final String LOSSLESS = "own: only a forced promotion loses acknowledged writes";

@@ -19,8 +19,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Scenarios (simulated test scenarios) of leaders that step down or transfer leadership, and of
- * reads that must not return outdated state.
+ * Simulated scenarios of leaders that step down or transfer leadership, and of reads that must not
+ * return outdated state. The mutation tests run them through {@link Scenario}.
  */
 final class SteppingDownScenarios {
   private static final String LEASES = "reads.lease = on\n";

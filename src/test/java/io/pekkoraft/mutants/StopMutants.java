@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the orderly stop. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the code that closes a
+ * cluster. A closed cluster acknowledges no further writes, so that a standby cluster can take over
+ * without losing data.
+ */
 final class StopMutants {
   private static final String FINAL = "own: no write is acknowledged after a final segment";
   private static final String ONE = "own: a cluster and its promoted standby never both serve";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the fence and the checkpoints of the event store. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the event store's
+ * fencing, which rejects the writes of a deposed leader or an evicted node, and in its checkpoints.
+ * The list also covers the repair of entities and the detection of missing data.
+ */
 final class StoreMutants {
   private static final String FENCE = "own: a batch meets the data from which it was derived";
   private static final String EVICTION = "own: an evicted incarnation is fenced";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the queries of handlers, and in large changes of a view. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the queries that
+ * projection handlers run on the tables of their view, and in large changes, which are commits to a
+ * view that do not fit into one Raft command.
+ */
 final class TableMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String WHOLE = "own: a large change is seen wholly or not at all";

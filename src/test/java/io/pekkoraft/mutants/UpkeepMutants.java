@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the scrub and the erasure. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in two background tasks:
+ * the scrub, which reads stored data to find corruption, and erasure, which removes the bytes of
+ * deleted data from the files.
+ */
 final class UpkeepMutants {
   private static final String FOUND = "own: the scrub finds a damaged or diverged replica";
   private static final String KEPT = "own: a sound replica, or the last copy, is never given up";

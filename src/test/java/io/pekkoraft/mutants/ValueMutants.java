@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants that break the serialization of ordinary Java values, or the check that guards it. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the serialization of
+ * ordinary Java values, and in the check that a value is read back as it was written.
+ */
 final class ValueMutants {
   private static final String SAME = "own: a value is read back as it was written";
   private static final String FOUND = "own: a state that does not survive serialization is found";

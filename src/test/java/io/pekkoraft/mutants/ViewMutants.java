@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in projections and their views. Simulated nodes reveal them. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in projections and in the
+ * views (read models) that they fill. The mutants are detected by scenarios on simulated nodes, or
+ * by unit tests.
+ */
 final class ViewMutants {
   private static final String FOLD = "own: a view is the fold of the events up to its offsets";
   private static final String INDEX = "own: a complete index has exactly the rows of its view";

@@ -5,7 +5,11 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the lag of a projection, and in the waits for a view. */
+/**
+ * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) in the calculation of a
+ * projection's lag, and in the code that lets a reader wait until a view (a read model that a
+ * projection fills) includes a write.
+ */
 final class WaitMutants {
   private static final String OWN_WRITE = "own: a read that has waited sees its write";
   private static final String LAG = "own: a lag of 0 means that a projection has caught up";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the pages for users match the settings, files, metrics, alerts and events of the
+ * Checks that the user documentation matches the settings, files, metrics, alerts and events of the
  * code.
  */
 class DocumentsTest {

@@ -23,7 +23,10 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/** Runs the settings and the preStop hook of the manifest, without Kubernetes. */
+/**
+ * Tests the sample manifests in {@code ops/kubernetes} without Kubernetes. {@link ShopPods} runs
+ * actor systems with the settings and the preStop hook from the application's manifest.
+ */
 @FullTier
 class KubernetesTest {
   private static Map<String, JsonNode> readObjects(String file) throws IOException {

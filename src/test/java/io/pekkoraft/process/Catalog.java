@@ -8,7 +8,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
-/** Products that give the store a size. Each has a delivery with a random note. */
+/**
+ * A set of products that a test writes to the sample shop, so that the event store holds a given
+ * amount of data. Each product receives one stock delivery with a large random note.
+ */
 record Catalog(ShopCluster cluster, int products) {
   /** 4 MB, or {@code -Dprocess.megabytes}. */
   static final long BYTES = Long.getLong("process.megabytes", 4) * 1_000_000;

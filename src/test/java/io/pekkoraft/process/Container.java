@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import shop.Shop;
 
 /**
- * The container of a pod: the reference application with the pod's system properties, variables and
- * volumes, on an overlay of this machine's files. Limits and the security context are ignored.
+ * Emulates the container of a Kubernetes pod. It runs the reference application (the sample shop)
+ * as a process with the pod's system properties, environment variables and volumes, on an overlay
+ * of this machine's file system. The pod's resource limits and security context are ignored.
  */
 final class Container {
   private final ControlPlane kubernetes;

@@ -18,8 +18,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Kubernetes's etcd, API server, controller manager and scheduler in an isolated {@link Network},
- * with whose namespaces they end. The cluster has three machines in three zones, and three volumes.
+ * Runs a real Kubernetes control plane (etcd, the API server, the controller manager and the
+ * scheduler) in an isolated {@link Network}. These processes exit together with the Linux
+ * namespaces of that network. The Kubernetes cluster has three machines in three zones, and three
+ * persistent volumes.
  */
 final class ControlPlane {
   private static final ObjectMapper JSON = new ObjectMapper();

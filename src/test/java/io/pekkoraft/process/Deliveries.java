@@ -28,11 +28,11 @@ import java.util.stream.StreamSupport;
 import shop.BulkShop;
 
 /**
- * The clients of a {@link BulkShop} and its view. Each client has its own products, so each reply
- * shows a lost or repeated write at once.
+ * The clients that write stock deliveries to a {@link BulkShop} and read its view. Each client has
+ * its own products, so each reply immediately reveals a lost or duplicated write.
  *
- * <p>Small events go to random products. Large ones first fill the products in the order of their
- * keys, so that compactions move most tables instead of rewriting them.
+ * <p>Small events are written to random products. Large events first fill the products in key
+ * order, so that RocksDB compactions can move most table files instead of rewriting them.
  */
 final class Deliveries implements AutoCloseable {
   static final int CLIENTS = 8;

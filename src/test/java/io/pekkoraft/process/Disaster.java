@@ -17,7 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.regex.Pattern;
 
-/** Gives a cluster an archive, and later takes all its disks. */
+/**
+ * A test fixture for the loss of all disks. It configures an archive (a continuous backup) for a
+ * {@link ShopCluster}. When the test calls {@link #strike}, the fixture kills the nodes, deletes
+ * their data, and restores the cluster from the archive.
+ */
 final class Disaster {
   private static final Pattern AGE =
       Pattern.compile("(?m)^pekko_raft_archive_age_seconds\\S* (\\S+)");

@@ -6,8 +6,9 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * What this JVM and its child processes have spent, according to Linux. Children that have ended
- * count too.
+ * The elapsed time, processor time and disk writes of this JVM and its child processes. The last
+ * two are read from the Linux {@code /proc} file system, and include child processes that have
+ * already exited.
  */
 record Effort(double seconds, double processorSeconds, long writtenBytes) {
   private static final double TICKS_PER_SECOND = 100;

@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What a node of a {@code BulkShop} uses at one time, according to Linux.
+ * The memory, files and threads that one node of a {@code BulkShop} uses at one time, as reported
+ * by the node and by Linux.
  *
- * @param heapMib after a collection
- * @param cacheMib the part of the resident memory that is in RocksDB's cache and write buffers
- * @param tables the open files of RocksDB's data, whose number grows with the store
- * @param otherFiles all other open files and sockets
- * @param threads by their ids
+ * @param heapMib the used heap after a garbage collection, in MiB
+ * @param cacheMib the part of the resident memory that is in RocksDB's cache and write buffers, in
+ *     MiB
+ * @param tables the number of open RocksDB table files, which grows with the store
+ * @param otherFiles the number of all other open files and sockets
+ * @param threads the threads of the process, by thread id
  */
 record Footprint(
     long heapMib,

@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Where a node runs.
+ * The environment in which the process of a node runs, such as the loopback address or a network
+ * namespace of a {@link Network}.
  *
- * @param launcher the words that precede a command to run it there
+ * @param launcher the command-line prefix that runs a command on this host
  */
 record Host(String ip, List<String> launcher) {
   static final Host LOOPBACK = new Host("127.0.0.1", List.of());

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import shop.Shop;
 
-/** Commands for the JVMs of the shop, which start cheaply through class data sharing. */
+/**
+ * Builds the command lines for the child JVMs that run the sample shop. The JVMs use class data
+ * sharing, so that they start with less processor time.
+ */
 final class Jvm {
   static final Path DIRECTORY = Path.of("target", "processes").toAbsolutePath();
   private static final List<String> CLASS_PATH =

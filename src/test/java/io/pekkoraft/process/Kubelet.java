@@ -14,8 +14,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * Stands in for the kubelets, the DNS and the load balancer. Each pod gets a new IP address, and
- * takes load while it is ready. A container that ends by itself is not restarted.
+ * Stands in for the kubelets, the DNS and the load balancer of a Kubernetes cluster, by running a
+ * {@link Container} for each pod that the {@link ControlPlane} schedules. Each pod is assigned a
+ * new IP address, and receives client requests while it is ready. A container that exits by itself
+ * is not restarted.
  */
 final class Kubelet {
   private static final Duration INTERVAL = Duration.ofMillis(500);

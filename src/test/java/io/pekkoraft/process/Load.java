@@ -26,8 +26,10 @@ import java.util.stream.Stream;
 import shop.Sales.Total;
 
 /**
- * At least one client for each Raft group. Each sells its own product unit by unit through random
- * nodes. Each reply tells how many units are sold, so it shows a lost or repeated write at once.
+ * Generates load on a {@link ShopCluster}, with at least one client for each Raft group of the
+ * event store. Each client sells its own product, one unit at a time, through randomly chosen
+ * nodes. Each reply shows how many units have been sold, so it immediately reveals a lost or
+ * duplicated write.
  */
 final class Load implements AutoCloseable {
   /** Sales are counted modulo this number, so a delivery may be repeated after a timeout. */

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A bridge without a way out, and a network namespace for each node. Packets are dropped where they
- * arrive, so that the sender gets no error.
+ * An isolated Linux network in which tests inject network faults. It consists of a bridge with no
+ * route to the outside, and one network namespace for each node. Packets are dropped at the
+ * receiver, so that the sender sees no error.
  */
 final class Network {
   /** The address under which the nodes reach the test. No fault affects it. */

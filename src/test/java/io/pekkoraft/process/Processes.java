@@ -11,7 +11,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Marks a test class of this package. Its cases may share a cluster, and one class runs at a time.
+ * Marks a test class that runs its nodes as separate processes. The test methods of such a class
+ * share one test instance and run in a fixed order, so they can share a cluster. The build runs
+ * only one of these classes at a time.
  */
 @FullTier
 @Tag("processes")

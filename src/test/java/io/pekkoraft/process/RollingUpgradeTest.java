@@ -9,7 +9,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import shop.Shop;
 
-/** Nodes of this build and of the {@link NextRelease} in one cluster. */
+/**
+ * Tests rolling upgrades and rollbacks under load, in a cluster of real processes that mixes nodes
+ * of the current code with nodes of the {@link NextRelease}.
+ */
 @Processes
 @FourEventLoops
 class RollingUpgradeTest {

@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Test;
 import scheduler.SchedulerNode;
 
 /**
- * Runs the sample {@link SchedulerNode} in three processes, and reads their logs. {@code
- * -Dprocess.rounds=10} repeats the faults.
+ * Runs the sample {@link SchedulerNode} in three processes, injects kills, pauses and clock jumps,
+ * and checks the outcome in the logs of the processes. {@code -Dprocess.rounds=10} runs the faults
+ * ten times.
  */
 @Processes
 class SchedulerFaultsTest {

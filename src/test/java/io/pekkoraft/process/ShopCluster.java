@@ -30,9 +30,10 @@ import java.util.stream.Stream;
 import shop.Shop;
 
 /**
- * The reference application of {@code samples/} in real processes, with the library's default
- * timeouts. Nodes are numbered from 1, and find each other through the first three. Their settings
- * and logs stay in {@code target/processes/NAME}.
+ * A test fixture that runs the reference application (the shop in {@code samples/}) as a cluster of
+ * real processes, with the library's default timeouts. The nodes are numbered from 1, and discover
+ * each other through the first three nodes. Their settings and logs are kept in {@code
+ * target/processes/NAME}.
  */
 final class ShopCluster implements AutoCloseable {
   /** With Pekko's defaults, each product would cost a test the start of a shard. */

@@ -24,8 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import shop.LockingShop;
 
 /**
- * The steps of {@code docs/operations/disaster-recovery.md}, with two regions of three nodes and
- * archives on an S3 server. The regions have different numbers of event groups.
+ * Tests the failover procedures of {@code docs/operations/disaster-recovery.md} with real
+ * processes. The test uses two regions of three nodes each, and keeps their archives (continuous
+ * backups) on an S3 server. The event stores of the two regions have different numbers of Raft
+ * groups.
  */
 @Processes
 @LongRun

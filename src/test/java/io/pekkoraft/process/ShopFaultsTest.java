@@ -24,11 +24,13 @@ import shop.Sales;
 import shop.WitnessedShop;
 
 /**
- * The reference application under a supervisor, on five nodes of which n4 and n5 have no disk. The
- * test fails as soon as a node ends that the present fault does not concern. {@code
- * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and the kills of a
- * node of the projection and of the leader. It also limits the time of each outage, so it needs an
- * otherwise idle machine.
+ * Injects kills, pauses and partitions into five processes of the reference application (the sample
+ * shop), which run under a supervisor and of which n4 and n5 have no disk. The test fails as soon
+ * as a node exits that the current fault does not affect.
+ *
+ * <p>By default, the main faults are a partition, the kill of a node that runs the projection, and
+ * the kill of the leader. {@code -Dprocess.minutes=10} instead injects a random fault every 30 s
+ * and also checks the duration of each outage, so it needs an otherwise idle machine.
  */
 @Processes
 @FourEventLoops

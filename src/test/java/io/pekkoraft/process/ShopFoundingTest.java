@@ -10,8 +10,10 @@ import org.junit.jupiter.api.Test;
 import shop.Shop;
 
 /**
- * Cluster Bootstrap requires three contact points. {@code FoundingScenarios} simulates this case in
- * each build.
+ * Tests with real processes that two of three nodes can bootstrap the cluster again after all nodes
+ * were killed and given new addresses, although Cluster Bootstrap is configured to require three
+ * contact points. {@code FoundingScenarios} covers the same case in the simulator, as part of every
+ * build.
  */
 @Processes
 @LongRun

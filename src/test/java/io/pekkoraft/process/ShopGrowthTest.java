@@ -31,13 +31,16 @@ import org.junit.jupiter.api.condition.OS;
 import shop.BulkShop;
 
 /**
- * One group grows under a projection and an archive. Then a node loses its disk, and a standby with
- * two groups replaces the cluster. The cases are the steps of one scenario; a missed limit of
- * memory or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
- * -Dprocess.assert-times=true}; see {@link StoreSize}.
+ * Tests with real processes how an event store with one Raft group behaves as it grows, while a
+ * projection and the archive (the continuous backup) are running; afterwards, a node loses its
+ * disk, and a standby cluster with two groups replaces the cluster. The test methods are the steps
+ * of one scenario, but an exceeded memory or time limit fails only the method that checks it. For
+ * the long run, use {@code -Dprocess.gigabytes=5 -Dprocess.assert-times=true}; see {@link
+ * StoreSize}.
  *
- * <p>The time that Pekko's own threads take for an event shows the speed of the machine, which
- * drifts, and how far the compilers are. The report corrects the rate by it.
+ * <p>The report corrects the measured event rate by the processor time that Pekko's own threads
+ * need for each event, because that time reflects the drifting speed of the machine and the
+ * progress of the JIT compilers.
  */
 @Processes
 @EnabledOnOs(OS.LINUX)

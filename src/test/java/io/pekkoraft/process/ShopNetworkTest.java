@@ -13,8 +13,9 @@ import org.junit.jupiter.api.Test;
 import shop.Shop;
 
 /**
- * The reference application with seed nodes, under the network faults that {@link ShopFaultsTest}
- * leaves out.
+ * Tests real processes of the reference application (the sample shop) under the network faults that
+ * {@link ShopFaultsTest} does not cover, such as a blocked remoting port or a slow link. In this
+ * test, the cluster forms through seed nodes.
  */
 @Processes
 @LongRun

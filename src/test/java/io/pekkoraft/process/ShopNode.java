@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A process of the shop. Changes of its settings, options and class path apply at its next start.
+ * One node of a {@link ShopCluster}, which runs the sample shop in its own process. Changes to the
+ * node's settings, JVM options and class path take effect at its next start.
  */
 final class ShopNode {
   static final Path RESOURCES = Path.of("samples/src/main/resources").toAbsolutePath();

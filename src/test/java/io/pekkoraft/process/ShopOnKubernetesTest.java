@@ -14,8 +14,9 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import shop.Shop;
 
 /**
- * The manifests of {@code ops/kubernetes} under Kubernetes's control plane. {@code
- * -Dprocess.kubernetes} names the directory of its programs.
+ * Tests the manifests in {@code ops/kubernetes} with a real Kubernetes {@link ControlPlane}. The
+ * test runs only if {@code -Dprocess.kubernetes} names the directory that contains the control
+ * plane's executables.
  */
 @Processes
 @EnabledIfSystemProperty(named = "process.kubernetes", matches = ".+")

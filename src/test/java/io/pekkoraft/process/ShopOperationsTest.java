@@ -24,7 +24,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import shop.Shop;
 
-/** Operations on one cluster of the reference application under load. */
+/**
+ * Tests operational procedures, such as backups, rolling restarts, a restore and the draining of a
+ * node. The tests share one cluster of real processes that runs the reference application (the
+ * sample shop) under load.
+ */
 @Processes
 @FourEventLoops
 class ShopOperationsTest {

@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** A process of {@code backup restore --follow} for each of the first three nodes of a cluster. */
+/**
+ * Runs a standby for a {@link ShopCluster}: one {@code backup restore --follow} process for each of
+ * the first three nodes. Each process continuously restores an archive (a continuous backup) into a
+ * data directory, from which a new cluster can later start.
+ */
 final class StandbyNodes implements AutoCloseable {
   static final String CAUGHT_UP = "caught up";
 

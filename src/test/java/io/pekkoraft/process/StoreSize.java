@@ -3,9 +3,9 @@ package io.pekkoraft.process;
 import java.time.Duration;
 
 /**
- * What {@link ShopGrowthTest} stores.
+ * The amount of data that {@link ShopGrowthTest} writes to the event store.
  *
- * @param noteBytes the size of an event
+ * @param noteBytes the size in bytes of the note that each event carries as its payload
  */
 record StoreSize(long events, int noteBytes) {
   private static final int SMALL_NOTE_BYTES = 104;

@@ -28,9 +28,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Operates the machine sample as the guide says, on three processes that have neither the journal
- * nor RocksDB. The workers run jobs all the time, so a lost command would show as a job that is
- * finished twice.
+ * Tests the operational procedures of the user guide on the scheduler sample, which uses replicated
+ * state machines but not the event store. The sample runs in three processes that have neither the
+ * replicated journal nor RocksDB. Its workers run jobs continuously, so a lost command would show
+ * up as a job that is finished twice.
  */
 @Processes
 class WithoutJournalTest {

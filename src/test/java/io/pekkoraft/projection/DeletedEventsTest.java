@@ -61,8 +61,9 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Views whose events are deleted. Each test has a view and a tag that are named after it, and an
- * entity in another group than that view.
+ * Tests how views (the read models that projections fill) behave when their source events are
+ * deleted or erased. Each test uses a view and a tag that are named after the test, and an entity
+ * that is stored in a different Raft group than the view.
  */
 @Slow
 @TestMethodOrder(OrderAnnotation.class)

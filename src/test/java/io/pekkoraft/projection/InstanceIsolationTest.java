@@ -39,7 +39,10 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** An instance that blocks or fails stops only itself, and an operator sees it. */
+/**
+ * Tests that a projection instance whose handler blocks or fails does not stop other work on the
+ * node, and that an operator can see the problem.
+ */
 @Slow
 class InstanceIsolationTest extends ProjectionFixture {
   private final Set<String> places = ConcurrentHashMap.newKeySet();

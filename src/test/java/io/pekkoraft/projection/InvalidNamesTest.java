@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Where a name that a projection can't have is refused. */
+/**
+ * Tests that the projection factories and {@code ShardedProjection.init} reject an invalid
+ * projection name immediately, and that {@code init} rejects a name that is already running.
+ */
 class InvalidNamesTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
 

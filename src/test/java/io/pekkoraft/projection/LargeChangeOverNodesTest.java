@@ -18,7 +18,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The largest change of a view, on three storing nodes that are connected by TCP. */
+/**
+ * Tests that a projection can commit a change of nearly the maximum size to its view, and that
+ * another node can read all of the changed rows. The data is stored on three nodes that are
+ * connected by TCP.
+ */
 @FullTier
 class LargeChangeOverNodesTest {
   private static final View<byte[]> VIEW = View.of("images", byte[].class);

@@ -29,8 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Fills, streams and rebuilds a view in a JVM of its own. The JVM's limit bounds the peaks, and the
- * live heap shows what is kept for each row. {@code -Dview.rows=1000000} gives the long form.
+ * Tests that the heap usage of a view does not grow with its number of rows, by filling, streaming
+ * and rebuilding a view in a separate JVM. That JVM's heap limit bounds the peak usage, and
+ * measurements of the live heap reveal memory that is retained for each row. Use {@code
+ * -Dview.rows=1000000} for the long run.
  */
 @FullTier
 class LargeViewTest {

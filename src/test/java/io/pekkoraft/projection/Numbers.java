@@ -8,7 +8,10 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** A live source of the numbers from 1, each of which is its own offset. */
+/**
+ * A projection source for tests that emits the numbers from 1 to a given last number, and then
+ * stays open like a live query. Each number is its own offset.
+ */
 class Numbers extends SourceProvider<Long, Long> {
   private final long last;
 

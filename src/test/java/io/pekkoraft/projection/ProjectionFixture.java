@@ -31,7 +31,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 
-/** One store for all tests of a class. Each test has a projection that is named after it. */
+/**
+ * The base class of projection tests, which starts one event store that all tests of a class share.
+ * Each test uses a projection that is named after the test method, so that the tests do not
+ * interfere with each other.
+ */
 abstract class ProjectionFixture {
   static final Duration LONG = Duration.ofHours(1);
   static final Duration SHORT = Duration.ofMillis(1);

@@ -61,7 +61,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Projections that store only their offsets, under Pekko's own behavior, management and test kit.
+ * Tests projections that store only their offsets in the event store, and have no view. The tests
+ * use Pekko's own {@code ProjectionBehavior}, {@code ProjectionManagement} and projection test kit.
  */
 @Slow
 class RaftProjectionTest extends ProjectionFixture {

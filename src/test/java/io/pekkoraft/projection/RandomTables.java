@@ -20,8 +20,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Two tables, and random operations on them, each written for a view and in SQL. Their values come
- * from small sets, so that they collide, and include those at which encodings go wrong.
+ * Defines two view tables and generates random operations on them, for {@link ViewsAgainstSqlTest}.
+ * Each operation is expressed both with the view API and in SQL. The values are drawn from small
+ * sets so that they often collide, and include edge cases that are easy to encode incorrectly.
  */
 final class RandomTables {
   record Item(String text, BigDecimal number, Instant time, List<String> tags, int changes)

@@ -43,8 +43,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * The guide's steps for each kind of change. Two instances get each release one after the other,
- * while events are written, and the readers of both releases query the view.
+ * Tests the steps that the user guide gives for each kind of change to a view, such as a new index,
+ * a new field or a corrected handler. Each new application release is deployed to two projection
+ * instances, one after the other. Meanwhile, events are written, and readers of both the old and
+ * the new release query the view.
  */
 @Slow
 class ReleasesTest extends ProjectionFixture {

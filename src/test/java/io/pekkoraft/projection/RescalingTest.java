@@ -42,7 +42,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.collection.immutable.Map$;
 
-/** Projections by slices whose instances change, through the public API. */
+/**
+ * Tests, through the public API, how projections that read events by slices continue when their set
+ * of instances changes. The tests also cover the migration of a projection from tags to slices.
+ */
 @Slow
 class RescalingTest extends ProjectionFixture {
   private final Map<String, Long> lastNumbers = new HashMap<>();

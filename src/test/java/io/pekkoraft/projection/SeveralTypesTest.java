@@ -48,7 +48,8 @@ import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Projections over several entity types. A letter stands for a type, and a view joins its events.
+ * Tests projections that read the events of several entity types. In these tests, one letter stands
+ * for each entity type, and a view concatenates the events that it receives.
  */
 @Slow
 class SeveralTypesTest extends ProjectionFixture {

@@ -29,7 +29,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A sharded view over customers and orders joins the events of each entity in one row. */
+/**
+ * Tests that a view stays complete when entities are erased, also across a restore, a change in the
+ * number of instances and a rebuild. A sharded projection over customers and orders fills the view,
+ * and concatenates the events of each entity in one row.
+ */
 @FullTier
 class ShardedErasureTest {
   private static final String NAME = "book";

@@ -56,7 +56,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.Option;
 
-/** Each way to pass an event leaves a record, and passes no other event. */
+/**
+ * Tests the ways in which a projection can skip an event, such as the handler's recovery strategy
+ * or an operator's command. Each way must leave a record of the skipped event, and must skip no
+ * other event.
+ */
 @Slow
 class SkipsTest extends ProjectionFixture {
   private final List<Object> seen = new CopyOnWriteArrayList<>();

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Sources that split, reorder or repeat envelopes. An envelope such as "2b" has the offset 2. */
+/**
+ * Tests how projections handle sources that split, reorder or repeat envelopes. In these tests, an
+ * envelope is a string that starts with its offset: for example, "2b" has the offset 2.
+ */
 @Slow
 class UnfitSourcesTest extends ProjectionFixture {
   private static final List<LongFunction<Object>> OFFSET_TYPES =

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Views with several tables, and handlers that query them, on RocksDB and through the public API.
+ * Tests views that have several tables, and projection handlers that query those tables. The tests
+ * run on RocksDB and use the public API.
  */
 class ViewTablesTest extends ProjectionFixture {
   record Order(String customer, String name) implements CborSerializable {}

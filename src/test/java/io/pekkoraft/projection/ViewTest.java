@@ -58,7 +58,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Views on RocksDB, through the public API. */
+/**
+ * Tests views, the read models that projections fill in the event store, including their rows,
+ * indexes, queries and paging. The tests run on RocksDB and use the public API.
+ */
 @Slow
 class ViewTest extends ProjectionFixture {
   record Item(String text, BigDecimal number, Instant time) implements CborSerializable {}

@@ -25,7 +25,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** An application's test may use Pekko's {@code ManualTime} for the timers of its entities. */
+/**
+ * Tests that a view still receives events when the actor system uses Pekko's {@code ManualTime} and
+ * the time does not advance. An application's tests may use {@code ManualTime} to control the
+ * timers of their entities.
+ */
 @Slow
 class ViewWithManualTimeTest {
   private static final View<Long> VIEW = View.of("latest", Long.class);

@@ -21,8 +21,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the same random operations against a view, its tables in memory, and PostgreSQL as the
- * judge. {@code -Dviews.seed} and {@code -Dviews.rounds} vary them.
+ * Runs the same random operations against a view in the event store, the in-memory implementation
+ * of its tables, and PostgreSQL, whose results serve as the reference. {@code -Dviews.seed} sets
+ * the random seed, and {@code -Dviews.rounds} sets the number of rounds of operations.
  */
 @FullTier
 class ViewsAgainstSqlTest extends ProjectionFixture {

@@ -41,7 +41,10 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
-/** The lag of a view and the waits for it, with running instances. The tag is the test's name. */
+/**
+ * Tests the reported lag of a view, and reads that wait until the view includes a write, while the
+ * projection's instances are running. Each test uses its own name as the tag of its events.
+ */
 @Slow
 class WaitingReadTest extends ProjectionFixture {
   private static final Duration PATIENT = Duration.ofMinutes(1);

@@ -17,8 +17,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * One life of the persistent actor of a {@link ModelEntity}, on one process. The actor reports here
- * what it recovers and stores. It stops after a failure, as it does by default in Pekko.
+ * One run of the persistent actor of a {@link ModelEntity} on one simulated process, from the
+ * actor's start until it stops. The actor reports to this object what it recovers and stores. The
+ * actor stops after a failure, as persistent actors do by default in Pekko.
  */
 final class Activation {
   /** A command to a persistent actor. The actor answers each with {@link #handled}. */

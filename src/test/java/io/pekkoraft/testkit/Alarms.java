@@ -10,8 +10,9 @@ import io.pekkoraft.StateMachine;
 import java.time.Duration;
 
 /**
- * A state machine for tests that depends on all that the log gives it: timers, the index, the
- * timestamp and the version. Each version computes another digest of the commands.
+ * A state machine for tests whose behavior depends on everything that the Raft log supplies:
+ * timers, and each command's log index, timestamp and state machine version. Each version computes
+ * a different digest of the commands.
  */
 public final class Alarms extends StateMachine<Alarms.State> {
   private final int version;

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the archive's jobs in simulated nodes. */
+/**
+ * Tests the background jobs of the archive (the continuous backup for point-in-time recovery) by
+ * running the {@link ArchiveScenarios} on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class ArchiveOnHostsTest {

@@ -24,8 +24,10 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Requires that each time which a node has shown as restorable stays so for the retention, and
- * restores exactly the committed writes up to that time. The clocks of the hosts must be right.
+ * Checks the archive (the continuous backup for point-in-time recovery) during a simulation. Each
+ * time that a node has reported as restorable must stay restorable for the retention period, and a
+ * restore to that time must contain exactly the writes that were committed up to then. The checks
+ * are valid only if the clocks of the simulated hosts are correct.
  */
 final class ArchiveOracle {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Three hosts write an archive, with a base backup every 10 s. The {@link ArchiveOracle} judges it.
- * Wrong clocks and clones are left to the faster model of the archive's own tests.
+ * Simulated scenarios in which three hosts write an archive (a continuous backup), with a base
+ * backup every 10 s. The {@link ArchiveOracle} checks that the archive restores the correct data.
+ * Wrong clocks and cloned clusters are not covered here, but by the faster model that the archive's
+ * own tests use.
  */
 public final class ArchiveScenarios {
   private static final Duration RETENTION = Duration.ofSeconds(15);

@@ -10,8 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Appends an event to each group through one host after the other. Requires that a group whose
- * majority is up and connected answers within {@link #BOUND}.
+ * Checks during a simulation that the event store stays available. The oracle periodically appends
+ * an event to each Raft group of the store, using the hosts in turn. It fails the simulation if a
+ * group does not respond within {@link #BOUND} although a majority of the group's replicas is up
+ * and connected.
  */
 final class AvailabilityOracle {
   /**

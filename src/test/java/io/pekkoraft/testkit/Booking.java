@@ -11,10 +11,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * An event of a {@link ViewLoad}, which adds an amount to some rows. A row whose balance is 0 is
- * deleted. Additions commute, so the view does not depend on the order of its instances' commits.
+ * An event of the simulated application {@link ViewLoad}, which adds an amount to the balances in
+ * some rows of a view. A row whose balance is 0 is deleted. Additions commute, so the contents of
+ * the view do not depend on the order in which the projection's instances commit.
  *
- * @param failsUntil before this virtual time in nanoseconds, each handler fails with the event
+ * @param failsUntil the virtual time, in nanoseconds, before which every handler fails on this
+ *     event
  */
 record Booking(List<String> keys, long amount, long failsUntil) implements CborSerializable {
   /** The row that all instances compete for. */

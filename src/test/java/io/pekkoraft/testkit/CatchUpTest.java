@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Followers catch up from the entries that journals retain after a snapshot. */
+/**
+ * Tests in the simulator that a lagging follower catches up from the log entries that the other
+ * peers retain in their journals after a snapshot.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

@@ -17,8 +17,9 @@ import org.apache.pekko.persistence.journal.Tagged;
 import scala.Option;
 
 /**
- * A classic persistent actor. Unlike a typed one, it goes on after a rejected event, which leaves a
- * gap in its sequence numbers, and it saves and deletes snapshots itself.
+ * A classic persistent actor for the simulations. Unlike a typed persistent actor, it keeps running
+ * after a rejected event, which leaves a gap in its sequence numbers. It also saves and deletes its
+ * snapshots explicitly.
  */
 class ClassicEntity extends AbstractPersistentActor {
   private static final Write ONE_EVENT = new Write(1, 20);

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Guarantees of clients with sessions (thesis §6.3). */
+/**
+ * Tests the guarantees of clients with sessions in the simulator, for example that a retried
+ * command takes effect only once (thesis §6.3).
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Follows the batches of all event groups, each when the first replica applies it. */
+/**
+ * Observes the batches of writes that the Raft groups of a simulated event store commit, and passes
+ * them to listeners that check them. A batch counts as committed when the first replica applies it.
+ */
 final class CommitOracle {
   private final Hosts hosts;
   private final Map<Integer, Long> lastBatches = new TreeMap<>();

@@ -15,9 +15,10 @@ import org.apache.pekko.persistence.journal.EventSeq;
 import org.apache.pekko.persistence.journal.ReadEventAdapter;
 
 /**
- * The entities of a {@link CustomerViewLoad}, with everything that their clients have sent and have
- * learned. An entity repeats each write until it is acknowledged, so its history is known without a
- * look into the store.
+ * The entities of the simulated application {@link CustomerViewLoad}, with a record of all requests
+ * that their clients have sent and all results that the clients have received. Each write is
+ * retried until it is acknowledged, so the history of an entity is known without reading the event
+ * store.
  */
 final class CustomerEvents {
   static final List<String> TYPES = List.of("Customer", "Order");

@@ -34,8 +34,9 @@ import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * One view of a {@link CustomerViewLoad}, as an application writes and deploys it. Its rows list
- * the events that were applied to them, so a reader can tell which are missing or repeated.
+ * One view (a read model that a projection fills) of the simulated application {@link
+ * CustomerViewLoad}, written and deployed as a real application would. Each row lists the events
+ * that were applied to it, so a reader can detect missing or duplicated events.
  */
 final class CustomerView {
   /** How a view gets the events of both entity types. */

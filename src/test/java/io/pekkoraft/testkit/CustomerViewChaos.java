@@ -12,12 +12,13 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * A {@link CustomerViewLoad} in two rounds, each of which ends with an audit. In a round, writes,
- * reads, waits and erasures never stop, and deployments, an operator's orders and faults come in a
- * random order.
+ * A randomized simulation that runs a {@link CustomerViewLoad} in two rounds, and audits the views
+ * after each round. During a round, writes, reads, waits for a view and erasures run continuously,
+ * while deployments, operator commands and faults occur in random order.
  *
- * <p>Retention, forced erasures, failing handlers and unsupported sources each excuse some errors.
- * So each is in only some of the runs, and the others must do without these errors.
+ * <p>Event retention, forced erasures, failing handlers and unsupported sources each make some
+ * errors legitimate. Each of these features is therefore enabled in only some runs, and the other
+ * runs must not show the corresponding errors.
  */
 public final class CustomerViewChaos {
   private static final int OPEN_ENTITIES = 8;

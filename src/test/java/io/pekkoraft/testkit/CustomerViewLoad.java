@@ -25,9 +25,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * An application with customers and orders, several {@link CustomerView}s of them, and an operator
- * who erases entities, deploys releases and rebuilds views. Each view has a {@link
- * CustomerViewOracle}.
+ * A simulated application with customer and order entities, several {@link CustomerView}s of those
+ * entities, and an operator who erases entities, deploys releases and rebuilds views. Each view is
+ * checked by its own {@link CustomerViewOracle}.
  */
 final class CustomerViewLoad {
   private static final Duration SHORT_ERASURE = Duration.ofSeconds(4);

@@ -34,13 +34,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Judges one {@link CustomerView} by what its users see through the public API.
+ * Checks one {@link CustomerView}, using only what an application can observe through the public
+ * API. The rules are:
  *
  * <ul>
- *   <li>The view is the fold of its events, or its status or a reader's error says that it is not.
- *       It says so only with a reason.
- *   <li>A read has all that an earlier read has had, or an earlier wait has promised.
- *   <li>After an erasure has succeeded, no table has a row that the handler would have deleted.
+ *   <li>The view equals the result of applying all of its events, unless its status or an error
+ *       returned to a reader reports otherwise. Such a report must have a cause, such as events
+ *       that were deleted before the view read them.
+ *   <li>A read includes every event that an earlier read included or that an earlier completed wait
+ *       guaranteed.
+ *   <li>After an erasure has succeeded, no table contains a row that the handler would have
+ *       deleted.
  * </ul>
  */
 final class CustomerViewOracle {

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Short scenarios of a {@link CustomerViewLoad}, in which a mistake shows with any seed. The
- * oracles of the load do the checking.
+ * Short scenarios for a {@link CustomerViewLoad}, written so that a bug is revealed with any seed.
+ * Most of the checking is done by the {@link CustomerViewOracle} of each view.
  */
 public final class CustomerViewScenarios {
   private static final Duration A_WHILE = Duration.ofSeconds(3);

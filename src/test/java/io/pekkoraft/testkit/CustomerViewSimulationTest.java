@@ -10,7 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Takes views of several entity types through erasures, skips and releases on simulated nodes. */
+/**
+ * Tests views that read several entity types while entities are erased, events are skipped, and new
+ * releases of the application are deployed. The tests run {@link CustomerViewScenarios} and {@link
+ * CustomerViewChaos} on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class CustomerViewSimulationTest {

@@ -17,12 +17,13 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * An operator under stress issues the commands of disaster recovery at random, while hosts,
- * standbys and the archive fail. The {@link DisasterOracle} judges what the commands report. At the
- * end the faults stop, and the guide's procedure must restore service.
+ * A random simulation in which an operator issues disaster recovery commands while hosts, standbys
+ * and the archive fail. The {@link DisasterOracle} checks what the commands report. At the end the
+ * faults stop, and the procedure in the disaster recovery guide must restore service.
  *
- * <p>Single random commands would rarely get as far as a second failover. So the operator mostly
- * follows a procedure of the guide, but may skip, repeat or not await each of its steps.
+ * <p>Independent random commands would rarely get as far as a second failover, so the operator
+ * mostly follows a procedure from the guide, but may skip a step, repeat it, or continue without
+ * waiting for it.
  */
 public final class DisasterChaos {
   private static final int ROUNDS = 6;

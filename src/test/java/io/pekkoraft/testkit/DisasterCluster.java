@@ -40,9 +40,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * One cluster of a disaster simulation: three hosts with their own archive, their clients, and the
- * commands of {@code ctl}. The clients append events, draw tickets from one machine group, and
- * acquire a lock in another. The {@link DisasterOracle} learns of each acknowledgement.
+ * One cluster in a disaster recovery simulation: three hosts with their own archive (the continuous
+ * backup), their clients, and methods that run the {@code ctl} commands. The clients append events,
+ * draw tickets from one machine group (a Raft group that runs an application's state machine), and
+ * acquire a lock in another machine group. Each acknowledged request is reported to the {@link
+ * DisasterOracle}.
  */
 final class DisasterCluster {
   private static final String EVENT_TYPE = "Order";

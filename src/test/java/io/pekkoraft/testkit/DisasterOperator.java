@@ -29,8 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * An operator with the guide {@code disaster-recovery.md}, and all clusters and standbys of one
- * simulated world. The methods are steps of the guide. They run the world until the step has ended.
+ * Simulates an operator who follows the guide {@code docs/operations/disaster-recovery.md}, and
+ * holds all clusters and standbys of one simulation. The methods correspond to steps of the guide,
+ * and run the simulation until the step has completed.
  */
 final class DisasterOperator {
   private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);

@@ -18,22 +18,25 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Compares what the commands of a failover have told the operator with what one cluster has
- * acknowledged, and with what its successors contain. It checks four rules:
+ * Checks that the failover commands report the truth, by comparing their reports with the writes
+ * that one cluster has acknowledged and with the data of its successors. A successor is a new
+ * cluster that was created from this cluster's data by a restore or by the promotion of a standby.
+ * The rules are:
  *
  * <ol>
- *   <li>Two clusters of one history never both accept writes, unless a command has warned of that.
- *   <li>A command that reports no loss has lost nothing. Any other command reports a time, and
- *       everything that was acknowledged before that time is in the successor.
- *   <li>Data whose erasure was confirmed is in no file of a successor that was promoted without
- *       loss, or of that successor's archive.
- *   <li>Fencing tokens and offsets rise from a cluster to its successor. Only what the former
- *       cluster gives out after the promotion is exempt, and the first rule covers that.
+ *   <li>Two clusters with a common history never both accept writes, unless a command has warned
+ *       that they might.
+ *   <li>If a command reports no loss, no acknowledged write is lost. Otherwise the command reports
+ *       a time, and the successor contains every write that was acknowledged before that time.
+ *   <li>If a successor was promoted without loss, data whose erasure had been confirmed appears in
+ *       no file of that successor or of its archive.
+ *   <li>The fencing tokens and offsets of a successor are higher than those of the former cluster.
+ *       Only the values that the former cluster issues after the promotion are exempt, because the
+ *       first rule covers them.
  * </ol>
  *
- * <p>Each run of a command is judged by itself. So a repeated {@code backup promote} that reports
- * no loss must be right at the time at which it is repeated. All times are those of a correct
- * clock.
+ * <p>Each run of a command is checked separately, so a repeated {@code backup promote} that reports
+ * no loss must be correct at the time of the repetition. All times are read from a correct clock.
  */
 final class DisasterOracle {
   /** The guide promises that a node which reaches its archive notices a promotion within 30 s. */

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Short scenarios for the rules of the {@link DisasterOracle}, so that no mutant depends on a lucky
- * seed. Each scenario begins with one cluster under load.
+ * Short failover and restore scenarios that exercise the rules of the {@link DisasterOracle}
+ * directly, so that detecting a mutant (a deliberately introduced bug) does not depend on a lucky
+ * seed. Each scenario starts with one cluster under load.
  */
 public final class DisasterScenarios {
   private static final Duration PATIENCE = Duration.ofSeconds(20);

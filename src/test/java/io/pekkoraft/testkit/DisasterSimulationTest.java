@@ -7,7 +7,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Failovers and restores on simulated hosts keep the rules of the {@link DisasterOracle}. */
+/**
+ * Tests that failovers and restores obey the rules of the {@link DisasterOracle}. The tests run
+ * {@link DisasterScenarios} and {@link DisasterChaos} on simulated hosts.
+ */
 @Tag("simulated")
 @Slow
 class DisasterSimulationTest {

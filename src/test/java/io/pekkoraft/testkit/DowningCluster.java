@@ -21,8 +21,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Five hosts that run the production {@link DowningNode} in virtual time, under a supervisor. The
- * network, the placement group and Pekko Cluster are models. Hosts 1 to 3 are the first voters.
+ * Simulates five hosts that run the production {@link DowningNode} in virtual time, with a
+ * supervisor that restarts a process after it has downed itself. The network, Pekko Cluster and the
+ * placement group (the Raft group that decides which members are evicted) are replaced by simple
+ * models. Hosts 1 to 3 are the initial voters of the placement group.
  */
 final class DowningCluster {
   static final List<Integer> HOSTS = List.of(1, 2, 3, 4, 5);

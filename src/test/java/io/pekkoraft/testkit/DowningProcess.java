@@ -23,7 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/** One incarnation in a {@link DowningCluster}, with a clock that drifts as much as it may. */
+/**
+ * One run of a node's process in a {@link DowningCluster}, which provides the simulated environment
+ * for a production {@link DowningNode}. The clock of the process is either exact, or as fast or as
+ * slow as the maximum clock drift in the settings allows.
+ */
 final class DowningProcess implements DowningEnvironment {
   private static final long HEARTBEAT_TIMEOUT = nanos(4.5);
 

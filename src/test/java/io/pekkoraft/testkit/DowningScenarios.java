@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Scenarios of downing by a quorum. In each, a member that the others remove must have stopped. */
+/**
+ * Scenarios for quorum-based downing, which run on a {@link DowningCluster}. In every scenario, a
+ * member must have stopped before the other members remove it.
+ */
 public final class DowningScenarios {
   private DowningScenarios() {}
 

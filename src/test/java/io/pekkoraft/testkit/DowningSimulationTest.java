@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the rules of the downing alone, which is fast enough for their rare cases. */
+/**
+ * Tests the downing rules by running the {@link DowningScenarios}. The rest of the node is not
+ * simulated, which makes the runs fast enough to reach rare cases.
+ */
 @Tag("simulated")
 @Slow
 class DowningSimulationTest {

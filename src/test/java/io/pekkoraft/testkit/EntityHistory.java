@@ -6,9 +6,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What is known of one persistence id. The outcome of a write may stay unknown, so a write counts
- * as stored only once an acknowledgement, a recovery or a query has shown it. All of these must
- * agree on one history, in which nothing that was stored is missing.
+ * Records what a simulation has observed about one persistence id, and checks that the observations
+ * are consistent. The outcome of a write may remain unknown, so a write counts as stored only after
+ * an acknowledgement, a recovery or a query has shown it. All acknowledgements, recoveries and
+ * queries must agree on a single history, from which no stored write is missing.
  */
 final class EntityHistory {
   private final Hosts hosts;

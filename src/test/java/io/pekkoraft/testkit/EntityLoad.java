@@ -21,7 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The application on the hosts: persistent actors in two namespaces, and their {@link Projections}.
+ * A workload for simulated hosts. It consists of persistent actors ({@link ModelEntity}) in two
+ * namespaces, and of the {@link Projections} that query what those actors write.
  */
 final class EntityLoad {
   static final Namespace OTHER_NAMESPACE = Namespace.named("other");

@@ -13,8 +13,10 @@ import java.util.TreeMap;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Requires that no running host has a deleted payload after its deadline: in no file of its event
- * store, and in no record of its journal. A host must not report a missed deadline either.
+ * Checks that deleted payloads are erased from the disks within {@code
+ * pekko-raft.event-store.erase-within}. After that deadline, no running host may have the payload
+ * in a file of its event store or in a record of its event groups' Raft logs. The run also fails if
+ * a host reports that an erasure is overdue.
  */
 final class ErasureOracle {
   private static final Duration INTERVAL = Duration.ofSeconds(1);

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Appends events to one entity in each group of the new cluster, and requires that no acknowledged
- * event is lost or doubled.
+ * Appends events to one entity in each event group of a simulated cluster, and checks that no
+ * acknowledged event is lost or duplicated.
  */
 final class EventOracle {
   private static final String TYPE = "Account";

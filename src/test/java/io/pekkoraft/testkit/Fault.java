@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import java.util.EnumSet;
 import java.util.List;
 
-/** All that can go wrong with a simulated {@link Host}. {@link Faults} injects it. */
+/** The kinds of faults that a simulated {@link Host} can suffer. {@link Faults} injects them. */
 enum Fault {
   KILL,
   POWER_LOSS,

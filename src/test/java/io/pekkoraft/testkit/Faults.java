@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
-/** Injects each {@link Fault} into {@link Hosts}, and ends it again. Faults may overlap. */
+/**
+ * Injects a {@link Fault} into the simulated {@link Hosts}, and removes the fault after a given
+ * duration. Several faults can be active at the same time.
+ */
 final class Faults {
   private static final List<String> SETTINGS =
       List.of(

@@ -9,8 +9,10 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Scenarios in which the placement group founds the Pekko Cluster. The {@link PekkoClusterModel}
- * watches them.
+ * Scenarios in which simulated nodes bootstrap a Pekko Cluster, which is coordinated by the
+ * placement group (the Raft group that assigns replicas to nodes). The {@link PekkoClusterModel}
+ * checks that no new cluster is bootstrapped while a member of the previous cluster is still
+ * running.
  */
 public final class FoundingScenarios {
   private FoundingScenarios() {}

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Simulations of group formation: a group is founded only once, even if its founders lose their
- * disks.
+ * Tests the bootstrap of a Raft group in the simulator. A group must be bootstrapped only once,
+ * even if its founding members lose their disks.
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)

@@ -17,8 +17,9 @@ import java.util.ArrayList;
 import java.util.function.Consumer;
 
 /**
- * Scenarios about releases that add a serializer, raise the version or drop an old version. Each
- * acknowledged result must stay valid, or the peer must stop and say why.
+ * Scenarios in which a new release of a state machine adds a serializer, raises the machine
+ * version, or drops support for an old version. Each result that the group has already acknowledged
+ * must remain valid, or else the affected peer must stop and report the reason.
  */
 public final class HistoryScenarios {
   private static final Duration SETTLE = Duration.ofSeconds(5);

@@ -61,8 +61,9 @@ import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
 import org.apache.pekko.stream.SystemMaterializer;
 
 /**
- * A simulated machine with a data directory. Its process builds the production node, as the actor
- * system of an application does: with the plugins, the placement and the downing.
+ * A simulated machine with a data directory. Each process on the host creates the production node
+ * in the same way as an application's actor system does, including the persistence plugins, replica
+ * placement and downing.
  */
 final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =

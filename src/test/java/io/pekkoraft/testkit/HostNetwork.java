@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * The connections between simulated hosts. Like TCP, a link keeps the order of its messages. A cut
- * link drops them silently, in one direction. Each method that begins a fault returns what ends it.
+ * The network between simulated hosts. Like a TCP connection, a link normally delivers its messages
+ * in order, and a link that is cut silently drops the messages in one direction. Each method that
+ * starts a lasting fault returns a {@code Runnable} that removes the fault.
  */
 final class HostNetwork {
   private static final long MIN_DELAY_NANOS = 100_000;

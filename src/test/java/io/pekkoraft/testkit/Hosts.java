@@ -30,7 +30,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 
-/** A simulated cluster of {@link Host}s. The first three are the seed nodes. */
+/**
+ * A simulated cluster of {@link Host}s, on which scenarios run complete nodes in virtual time. This
+ * class also holds the network, the fault injector and the oracles that check the run. By default,
+ * the first three hosts are the seed nodes.
+ */
 final class Hosts {
 
   private static final Config SETTINGS =

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Keeps periodic work from creeping in unnoticed. A change of these limits also belongs in {@code
+ * Limits the rate of each kind of message in an idle cluster of three simulated nodes, so that new
+ * periodic work cannot be added unnoticed. If you change a limit, also update {@code
  * docs/internals/idle.md}.
  */
 @Tag("simulated")

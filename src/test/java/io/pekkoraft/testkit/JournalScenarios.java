@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Persistent actors and queries on three hosts, under short faults in quick succession. A leader
- * that is cut off or paused keeps answering the readers of its own host.
+ * Scenarios that run persistent actors and queries on three simulated hosts, mostly under short
+ * faults in quick succession. A leader that is cut off or paused continues to receive the requests
+ * of the readers on its own host, so the scenarios can reveal stale reads.
  */
 public final class JournalScenarios {
   private static final int ROUNDS = 10;

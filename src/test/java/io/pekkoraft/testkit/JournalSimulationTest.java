@@ -10,7 +10,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs persistent actors and queries on the plugins of simulated nodes. */
+/**
+ * Tests the persistence plugins by running persistent actors and queries on simulated nodes. The
+ * scenarios are in {@link JournalScenarios} and {@link RefillScenarios}.
+ */
 @Tag("simulated")
 @Slow
 class JournalSimulationTest {

@@ -14,8 +14,10 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.javadsl.Handler;
 
 /**
- * A projection by tag that stands still during an {@link EntityLoad}. So all deletions of its
- * persistent actors are held back, which neither they nor the queries may notice.
+ * A projection by tag that stays stopped while an {@link EntityLoad} runs, and catches up
+ * afterward. The store must therefore retain the events that the persistent actors delete until
+ * this projection has read them. The retained events must not be visible to the actors or to
+ * queries.
  */
 final class LateProjection {
   private final EntityLoad load;

@@ -27,7 +27,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Scenarios of the actor that runs while its peer leads. {@link LeaderJobs} checks each start. */
+/**
+ * Scenarios for the leader's actor, which an application registers with {@code
+ * RaftGroup.spawnWhileLeader} and which runs only while the local peer is the leader. {@link
+ * LeaderJobs} checks each start of the actor.
+ */
 public final class LeaderActorScenarios {
   private LeaderActorScenarios() {}
 

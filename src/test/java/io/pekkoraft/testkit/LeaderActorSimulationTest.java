@@ -10,7 +10,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The leader's actor in the simulator. {@link NotificationChaos} runs it under random faults. */
+/**
+ * Tests the actor that runs only on the leader ({@code RaftGroup.spawnWhileLeader}) by running the
+ * {@link LeaderActorScenarios} in the simulator. {@link NotificationChaos} tests the same feature
+ * under random faults.
+ */
 @Slow
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)

@@ -13,8 +13,10 @@ import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Registers a leader's actor in each process, and checks the rules for its start: no two run in one
- * process, no two peers have the same term, and the peer has applied the commands of earlier terms.
+ * Registers an actor (a "job") with {@code RaftGroup.spawnWhileLeader} in each simulated process,
+ * and checks three rules whenever a job starts. Two jobs never run in one process at the same time,
+ * two peers never start a job in the same term, and the peer has already applied the commands of
+ * earlier terms.
  */
 final class LeaderJobs {
   /** A job that has started and has not stopped. Its process may have crashed. */

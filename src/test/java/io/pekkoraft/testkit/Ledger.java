@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A row of the view of a {@link LedgerLoad}. Each entity has one, which lists the events that were
- * applied to it. So an oracle sees a missing, repeated or misplaced event in the row itself, and
- * needs to know nothing of offsets and instances.
+ * A row in the view of a {@link LedgerLoad}. Each entity has one row, which lists the events that
+ * were applied to it. An oracle can therefore detect a missing, repeated or misplaced event from
+ * the row alone, without tracking offsets or projection instances.
  *
- * @param numbers the sequence numbers, in the order in which they were applied
- * @param audited those that the second release has applied. The first release does not know this
- *     field, and drops it from each row that it writes
+ * @param numbers the sequence numbers of the events, in the order in which they were applied
+ * @param audited the sequence numbers of the events that the second release of the application has
+ *     applied. The first release does not know this field, and drops it from each row that it
+ *     writes
  */
 record Ledger(List<Long> numbers, List<Long> audited) implements CborSerializable {
   static final String NAME = "ledgers";

@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link LedgerLoad} under constant writes, deletions and reads. Deployments and an operator's
- * orders come in a random order, and overlap with each other and with random faults.
+ * A random simulation that runs a {@link LedgerLoad} with continuous writes, deletions and reads.
+ * Deployments and operator commands (such as pause and rebuild) occur in a random order, and
+ * overlap with each other and with random faults.
  */
 public final class LedgerChaos {
   private static final int MAX_INSTANCES = 5;

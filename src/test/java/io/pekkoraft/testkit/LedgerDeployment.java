@@ -28,8 +28,10 @@ import org.apache.pekko.projection.javadsl.Handler;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 
 /**
- * Runs the view and the publisher of a {@link LedgerLoad} by slices, and does to them what rolling
- * deployments and operators do. It uses only the public API.
+ * Runs the two projections of a {@link LedgerLoad}, a view and an at-least-once publisher, with one
+ * instance for each range of slices. The methods simulate rolling deployments and operator
+ * commands, such as changing the number of instances, pausing and rebuilding. They use only the
+ * public API.
  */
 final class LedgerDeployment {
   private static final Duration MIN_BACKOFF = Duration.ofMillis(50);

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All events that a {@link LedgerLoad} has ever stored. An event is <em>deleted</em> when its
- * entity no longer sees it, and <em>removed</em> when its keys are gone, so that no projection can
- * get it.
+ * Records every event that a {@link LedgerLoad} has stored, and tracks its deletion. An event is
+ * <em>deleted</em> when its entity can no longer read it. The event is <em>removed</em> when its
+ * keys are gone from the store, so that projections can no longer read it either.
  */
 final class LedgerHistory {
   /** The clocks differ by less, unless one has jumped. */

@@ -23,8 +23,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * An application through its life: entities write and delete events, a {@link LedgerDeployment}
- * projects them, and {@link LedgerReads} look at the result as users and operators do.
+ * A workload that simulates the life cycle of an application with projections. Entities write and
+ * delete events, a {@link LedgerDeployment} runs the projections of those events, and {@link
+ * LedgerReads} reads the results as users and operators would.
  */
 final class LedgerLoad {
   static final Duration ERASE_WITHIN = Duration.ofSeconds(30);

@@ -31,19 +31,22 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Checks the view of a {@link LedgerLoad} after each write to the store, in each generation.
+ * Checks the view of a {@link LedgerLoad} after each write to the store. The rules apply to each
+ * build of the view, that is, to the rows and offsets since the view was created or since a rebuild
+ * started. An event is "removed" when the keys of the deleted event are gone from the store.
  *
  * <ul>
- *   <li>A row has the events of its entity once and in order. It passes an event only if that is on
- *       the list of skipped ones, or was removed before.
- *   <li>A deleted event is removed only when each generation has it, unless its wait has a reason
- *       to end.
- *   <li>A generation gets no event of an entity that was deleted before its start.
- *   <li>Readers get a new generation only when it has all that the old one had.
- *   <li>The first release never drops what the second has written.
- *   <li>In the one order, a commit follows its events, and a removal follows the commits that it
- *       has waited for. So each prefix of the order, which is what a restore has, keeps these
- *       rules.
+ *   <li>A row contains the events of its entity once and in order. The row may omit an event only
+ *       if that event is on the list of skipped events or has already been removed.
+ *   <li>A deleted event is removed only after every build has processed it, unless the store is
+ *       allowed to stop waiting, for example because the time limit has passed.
+ *   <li>A build receives no event of an entity that was deleted before the build started.
+ *   <li>Readers switch to a new build only when it contains every event of the old build that it
+ *       can still receive.
+ *   <li>The first release of the application never drops data that the second release has written.
+ *   <li>In the store's global order of writes, a projection's commit follows the events that it
+ *       covers, and a removal follows the commits that it waited for. A restore yields a prefix of
+ *       that order, so restored data also obeys these rules.
  * </ul>
  */
 final class LedgerOracle {
@@ -190,7 +193,7 @@ final class LedgerOracle {
 
     @Override
     public String toString() {
-      return "Generation " + number + " of the view";
+      return "Build " + number + " of the view";
     }
   }
 

@@ -37,8 +37,9 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Looks at a {@link LedgerLoad} from random hosts, and compares each answer with what was known
- * before the question. Without a fault, no question may fail.
+ * Reads the view and the projection status of a {@link LedgerLoad} from random hosts, and compares
+ * each response with what was known before the request was sent. A request may fail only if the
+ * scenario injects faults.
  */
 final class LedgerReads {
   private static final int ROWS_PER_PAGE = 9;

@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Short scenarios of a {@link LedgerLoad}, each of one promise. An odd seed has one group, and an
- * even one three.
+ * Short scenarios for a {@link LedgerLoad}, each of which tests one guarantee of projections. The
+ * store has one event group if the seed is odd, and three if the seed is even.
  */
 public final class LedgerScenarios {
   private static final Duration A_WHILE = Duration.ofSeconds(3);

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Takes projections through deletions, deployments and rebuilds on simulated nodes. */
+/**
+ * Tests projections while events are deleted, new releases are deployed, and views are rebuilt. The
+ * tests run {@link LedgerScenarios} and {@link LedgerChaos} on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class LedgerSimulationTest {

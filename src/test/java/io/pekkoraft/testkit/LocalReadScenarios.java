@@ -8,7 +8,10 @@ import io.pekkoraft.internal.core.transport.NodeMessage;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Scenarios in which the handlers of a {@link ViewLoad} read their rows from their own hosts. */
+/**
+ * Scenarios in which the projection handlers of a {@link ViewLoad} read view rows from the replica
+ * on their own host instead of from the leader.
+ */
 public final class LocalReadScenarios {
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
   private static final Duration LONG_INTERVAL = Duration.ofMillis(50);

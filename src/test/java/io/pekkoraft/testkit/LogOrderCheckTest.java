@@ -19,7 +19,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The check of {@link Simulation#linearizable()}, with a lock whose token is its log index. */
+/**
+ * Tests the check that {@link Simulation#linearizable()} enables, using handwritten histories. The
+ * state machine is a lock that returns the log index of the acquiring command as its token.
+ */
 class LogOrderCheckTest {
   private static final long REFUSED = 0;
   private static final Acquire ACQUIRE = new Acquire();

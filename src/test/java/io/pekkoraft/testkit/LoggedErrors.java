@@ -13,9 +13,10 @@ import org.slf4j.Marker;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Reads the logs of simulated hosts. Actors and callbacks often log an exception and go on, so a
- * programming error could pass unnoticed. Here it ends the run. Warnings are kept for the message
- * of a failure, and nothing is printed.
+ * A log filter that fails a simulation if a simulated host logs an exception that indicates a
+ * programming error, such as a {@code NullPointerException}. Actors and callbacks often log an
+ * exception and continue, so such an error could otherwise go unnoticed. The filter prints nothing,
+ * but keeps the warnings and errors for the failure message of the run.
  */
 final class LoggedErrors extends TurboFilter {
   private static final List<Class<? extends Throwable>> MISTAKES =

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs a machine group on simulated hosts, and draws tickets from it. Each process initializes the
- * machine at some time after its start. No acknowledged ticket may be lost or given out twice.
+ * A workload that runs a machine group (a Raft group started with {@code ClusterRaft}) on simulated
+ * hosts and draws numbered tickets from it. Each process initializes the group at a random time
+ * after the process has started. The run fails if an acknowledged ticket is lost or issued twice.
  */
 final class MachineLoad {
   private static final String NAME = "tickets";

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Membership changes (§6, thesis §4). {@code -Dsim.seed=N} repeats one seed. */
+/**
+ * Tests membership changes (§6, thesis §4) in the simulator. {@code -Dsim.seed=N} runs only seed N.
+ */
 @Tag("simulated")
 @Slow
 class MembershipSuiteTest {

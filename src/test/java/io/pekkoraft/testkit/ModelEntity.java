@@ -21,9 +21,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistence id under load. It stands in for Cluster Sharding, which needs the real Pekko
- * Cluster: it starts the id's actor on some host, and starts it elsewhere when it has stopped, or
- * its member is down. Unlike Cluster Sharding, it lets some ids have two actors at once.
+ * One persistence id of an {@link EntityLoad}, to which the load sends random commands. This class
+ * replaces Cluster Sharding, which needs the real Pekko Cluster: it starts the entity's actor on
+ * some host, and starts a new actor when that actor has stopped or its cluster member is down.
+ * Unlike Cluster Sharding, it deliberately lets some persistence ids have two actors at the same
+ * time.
  */
 final class ModelEntity {
   static final String TAG = "a";

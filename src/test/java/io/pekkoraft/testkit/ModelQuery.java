@@ -20,9 +20,10 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A query of Pekko Persistence Query, and the entities that it must deliver.
+ * A Pekko Persistence Query that a simulation runs, together with a filter for the entities whose
+ * data the query must deliver.
  *
- * @param isOfStates whether it delivers the changes of durable states instead of events
+ * @param isOfStates true if the query delivers changes of durable states instead of events
  */
 record ModelQuery(String name, boolean isOfStates, Predicate<ModelEntity> filter, Opener opener) {
   /** An event or a change of a state. The id has its namespace. */

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What a simulation logs when its leader loses the quorum. */
+/**
+ * Tests that a simulation writes the log lines of its nodes only if the run fails. Each test
+ * isolates the leader, which then logs a warning because it has lost its quorum.
+ */
 @Tag("simulated")
 class MutedNodesTest {
   private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);

@@ -17,8 +17,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Subscribers and a leader's actor under all faults of {@link Chaos}. Subscribers start, pause,
- * lose peers, crash and resume. {@link NotificationOracle} and {@link LeaderJobs} check the rules.
+ * A random simulation that runs subscribers to notifications and a leader's actor ({@code
+ * RaftGroup.spawnWhileLeader}) under all faults of {@link Chaos}. The subscribers start, pause,
+ * lose their peers, crash and resume. {@link NotificationOracle} checks the values that they
+ * receive, and {@link LeaderJobs} checks the starts of the leader's actor.
  */
 public final class NotificationChaos implements Chaos.Workload {
   private static final Duration DURATION = Duration.ofSeconds(15);

@@ -18,7 +18,9 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Scenarios of subscribers. Besides their assertions, {@link NotificationOracle} checks each value.
+ * Scenarios in which subscribers receive the notifications that a state machine publishes. In
+ * addition to the assertions of each scenario, {@link NotificationOracle} checks every value that a
+ * subscriber receives.
  */
 public final class NotificationScenarios {
   private NotificationScenarios() {}

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Subscribers in the simulator: scripted faults, and random ones. */
+/**
+ * Tests subscriptions to a state machine's notifications in the simulator, under scripted faults
+ * ({@link NotificationScenarios}) and under random faults ({@link NotificationChaos}).
+ */
 @Slow
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)

@@ -17,7 +17,10 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
-/** The state machine of an event group, which shows each batch that it accepts to an oracle. */
+/**
+ * Wraps the state machine of an event group's replica, and reports each batch of writes that the
+ * replica accepts to the {@link CommitOracle}.
+ */
 final class ObservedReplica extends MovableStateMachine<Fence> {
   private final ReplicaStateMachine machine = new ReplicaStateMachine();
   private final CommitOracle oracle;

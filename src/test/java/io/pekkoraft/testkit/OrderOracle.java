@@ -7,8 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Checks the one order of all writes. All readers must agree on the offset of each. A write must
- * follow those that its process had seen acknowledged; if the clocks agree, those of all processes.
+ * Checks the store's global order of writes, which the offsets define. All readers must see the
+ * same offset for a write. A write must be ordered after the writes that were acknowledged to the
+ * same process before it was sent. If all clocks agree, it must also be ordered after the writes
+ * that had been acknowledged to any other process.
  */
 final class OrderOracle {
   private final Hosts hosts;

@@ -18,12 +18,12 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * A model of Pekko Cluster, as one process sees it. Clusters never merge, and members become up or
- * are removed only while all others reach each other. Gossip takes no time. The model downs no
- * member by itself: that is left to the production downing.
+ * A model of Pekko Cluster as one simulated process sees it. Clusters never merge, gossip takes no
+ * time, and members move to Up or are removed only while all members that are not down can reach
+ * each other. The model leaves downing decisions to the library's production downing code.
  *
- * <p>It requires the promise of that downing: a member has stopped before the others down it, and
- * before they found another cluster.
+ * <p>The model also checks the guarantee of that code: a member must have stopped before the other
+ * members down it, and before they bootstrap another cluster.
  */
 final class PekkoClusterModel implements PekkoCluster, ClusterMembers {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);

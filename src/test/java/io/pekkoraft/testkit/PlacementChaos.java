@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Injects random faults into three to six hosts, while hosts are added and drained, and the number
- * of replicas changes. Faults overlap, and last long enough for evictions and for the {@link
- * AvailabilityOracle}. Seeds 0 and 1 of each four have one group, and the others three.
+ * A random simulation that injects faults into three to six hosts while hosts are added and drained
+ * and the number of replicas changes. The faults overlap, and can last long enough to cause
+ * evictions of members and to exceed the time limit of the {@link AvailabilityOracle}. The store
+ * has one event group if the seed modulo 4 is 0 or 1, and three otherwise.
  */
 final class PlacementChaos {
   private static final int STEPS = 16;

@@ -18,7 +18,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the placement in the simulator. The {@link AvailabilityOracle} watches each scenario. */
+/**
+ * Tests the placement of replicas on nodes, and the formation of the cluster, on simulated hosts
+ * under faults. In each scenario, the {@link AvailabilityOracle} checks that a group responds while
+ * a majority of its replicas is running and connected.
+ */
 @Tag("simulated")
 @Slow
 class PlacementChaosTest {

@@ -9,9 +9,10 @@ import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionBehavior;
 
 /**
- * Runs one instance of a projection under Pekko's {@code ProjectionBehavior}. It stands in for
- * {@code ShardedDaemonProcess}, and starts the instance elsewhere when its process has ended or its
- * member is down. On a downed member, the former instance may still run.
+ * Runs one projection instance under Pekko's {@code ProjectionBehavior} in a simulation. This class
+ * replaces {@code ShardedDaemonProcess}: it starts the instance again on a random running host when
+ * the instance's process has exited or its cluster member is down. In the second case, the previous
+ * instance may still be running.
  */
 final class ProjectionDaemon {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(500);

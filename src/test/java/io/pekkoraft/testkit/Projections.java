@@ -19,8 +19,9 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the queries of an {@link EntityLoad} on random hosts. Each reader must get ascending
- * offsets, repeat nothing, and miss nothing that is not deleted.
+ * Runs the persistence queries of an {@link EntityLoad} on random hosts and checks their results.
+ * Each reader must receive ascending offsets and no duplicates, and may miss only data that has
+ * been deleted.
  */
 final class Projections {
   private static final int MAX_REWIND = 30;

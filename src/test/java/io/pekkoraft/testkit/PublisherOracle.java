@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks the at-least-once projection of a {@link LedgerLoad}, by what its handlers and status
- * observers are told. It gets each event before that is removed, and a run repeats nothing whose
- * offset was saved before the run began, whichever instance has saved it.
+ * Checks the at-least-once projection (the "publisher") of a {@link LedgerLoad}, based on the calls
+ * to its handlers and status observers. The projection must receive each deleted event before the
+ * store removes it, unless the store is allowed to stop waiting. A run of an instance must not
+ * repeat an event whose offset was saved before the run started, regardless of which instance saved
+ * it.
  */
 final class PublisherOracle {
   static final String NAME = "postings";

@@ -10,7 +10,10 @@ import io.pekkoraft.lock.LockChaos;
 import java.time.Duration;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 
-/** Each simulation that draws its faults from a seed, and must pass with any. */
+/**
+ * The simulations that derive random faults from a seed and must pass with every seed. {@link
+ * SeedSearch} runs them with new seeds.
+ */
 enum RandomSimulation {
   /** A plain group with clients and sessions. */
   RAFT(2, ChaosTest::run),

@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * An operator who uses {@code pekko-raft recover} on simulated hosts. The methods send the requests
- * of that command, and tell the {@link RecoveryOracle} which plans were confirmed.
+ * Simulates an operator who runs {@code pekko-raft recover} on simulated hosts to recover groups
+ * that have lost their quorum. The methods send the same requests as that command, and report to
+ * the {@link RecoveryOracle} which recovery plans the operator has confirmed.
  */
 final class RecoveryOperator {
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(15);

@@ -35,14 +35,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Writes to each event group and draws tickets from a machine group, and requires that a recovery
- * of a lost quorum loses only what its plan has announced.
+ * Checks that a loss-of-quorum recovery loses only the writes that its plan announced. The oracle
+ * writes to each event group, with a new entity for every write, and draws tickets from a machine
+ * group.
  *
- * <p>Each write is the only event of a new entity. A write that is acknowledged but missing at the
- * end must lie after the time and the log position that a confirmed plan has shown for its group.
- * It must also have been sent before that recovery had ended, or while a node that the operator had
- * named as lost was still running, which the command warns of. Any other missing write means that
- * two groups of one history have accepted writes, or that a recovery has lost more than it said.
+ * <p>An acknowledged write may be missing at the end only if it is later than the time and the log
+ * position that a confirmed plan showed for its group. The write must also have been sent before
+ * that recovery finished, or while a node that the operator had declared lost was still running,
+ * which the command warns about. Any other missing write means that two groups with a common
+ * history have both accepted writes, or that a recovery has lost more than it announced.
  */
 final class RecoveryOracle {
   static final String MACHINE_GROUP = "tickets";

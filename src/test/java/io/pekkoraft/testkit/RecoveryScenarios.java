@@ -14,7 +14,10 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Scenarios of the recovery of a lost quorum on simulated hosts: see {@link RecoveryOperator}. */
+/**
+ * Scenarios in which groups on simulated hosts lose their quorum and a {@link RecoveryOperator}
+ * recovers them. The {@link RecoveryOracle} checks that only the announced writes are lost.
+ */
 public final class RecoveryScenarios {
   private static final int COMMANDS = 8;
 

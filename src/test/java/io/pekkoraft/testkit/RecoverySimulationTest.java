@@ -8,7 +8,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the recovery of a lost quorum and the repair commands on simulated nodes. */
+/**
+ * Tests loss-of-quorum recovery ({@link RecoveryScenarios}) and the commands that repair stored
+ * data ({@link RepairCommandScenarios}) on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class RecoverySimulationTest {

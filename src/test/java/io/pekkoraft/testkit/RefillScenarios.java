@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A host is refilled under load, and a fault strikes in the middle of its copy. The oracles of
- * {@link Hosts#settle} require that each replica then has exactly the committed writes.
+ * Scenarios in which a host loses its event store under load and copies its replica from another
+ * node, while a fault occurs in the middle of the copy. Afterward, the oracles that {@link
+ * Hosts#settle} runs check that each replica contains exactly the committed writes.
  */
 final class RefillScenarios {
   private static final String GROUP = Placement.groupName(0);

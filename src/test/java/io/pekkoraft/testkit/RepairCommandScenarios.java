@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** Scenarios of the repair commands on simulated hosts: see {@link RepairOperator}. */
+/**
+ * Scenarios in which a {@link RepairOperator} runs the commands that repair stored data on
+ * simulated hosts. The {@link RepairOracle} checks what each command changes.
+ */
 public final class RepairCommandScenarios {
   private static final int COMMANDS = 40;
   private static final String ID = RepairLoad.IDS.get(0);

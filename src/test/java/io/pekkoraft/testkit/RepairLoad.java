@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * The application whose entities an operator repairs. It appends events, and saves snapshots and
- * durable states. Like a persistent actor, it decides on what it has read, and may send its write
- * much later. It never deletes anything.
+ * A workload that writes the entities that a {@link RepairOperator} repairs. It appends events and
+ * saves snapshots and durable states, but never deletes anything. Like a persistent actor, it bases
+ * each write on data that it has read earlier, and may send the write much later.
  */
 final class RepairLoad {
   /** The id of Pekko's serializer for strings. */

@@ -30,12 +30,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * An operator who repairs stored data on simulated hosts. The methods run the code that serves the
- * commands of {@code ctl}, and tell the {@link RepairOracle} what was confirmed and reported.
+ * Simulates an operator who repairs stored data on simulated hosts. The methods run the server-side
+ * code of the {@code ctl} commands, and pass what the operator confirmed and what the command
+ * reported to the {@link RepairOracle}.
  *
- * <p>That code blocks a thread of the node, and the simulator has only one thread. So it runs in
- * the scenario instead, with a client that sends each request from the serving process, and runs
- * the simulation until the reply arrives. If that process ends, the command fails at that request.
+ * <p>The server-side code blocks a thread of the node, but the simulator has only one thread. The
+ * scenario therefore calls that code directly, with a client that sends each request from the
+ * serving node's process and runs the simulation until the reply arrives. If that process exits,
+ * the command fails at the current request.
  */
 final class RepairOperator {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);

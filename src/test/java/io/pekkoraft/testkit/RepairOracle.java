@@ -26,13 +26,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Requires that a repair changes exactly what its preview has said, atomically, and on all
- * replicas.
+ * Checks that a repair command changes exactly what its preview showed, atomically and on all
+ * replicas. The oracle applies each committed batch to its own copy of the store, and compares each
+ * entity before and after the batch.
  *
- * <p>The oracle applies each committed batch to a copy of the store, and compares each entity
- * before and after it. The application of {@link RepairLoad} never deletes. So whatever a batch
- * removes must be covered by one {@link Permit}, which the operator gets by confirming a preview. A
- * command that fails keeps its permit, because its request may still be under way.
+ * <p>{@link RepairLoad} never deletes data, so everything that a batch removes must be covered by a
+ * {@link Permit}, which the operator obtains by confirming a preview. A command that fails keeps
+ * its permit, because its request may still be in flight.
  */
 final class RepairOracle {
   private static final Pattern EVENTS = Pattern.compile("delete events? (\\d+)(?: to (\\d+))?");

@@ -28,12 +28,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * A data directory that a standby or a restore writes, and on which a {@link Host} then starts.
+ * A simulated data directory that a standby or a restore writes, and on which a {@link Host} later
+ * starts. It has three parts:
  *
- * <p>It has three parts. The databases are {@link SimulatedFiles}, which lose unsynced changes with
- * the power. The notes, the placement table and the copies of snapshots are real files under the
- * same path. The journal is in memory, because a simulated {@link Disk} holds records; a real file
- * stands for it, so that the journal is moved and deleted with the other files.
+ * <ul>
+ *   <li>The databases are stored in {@link SimulatedFiles}, which can lose unsynced changes in a
+ *       power failure.
+ *   <li>The files that record the progress of the restore, the placement table and the copies of
+ *       snapshots are real files under the same path.
+ *   <li>The journal of the Raft peers is kept in memory, because a simulated {@link Disk} holds
+ *       records rather than files. A real placeholder file represents the journal, so that the
+ *       journal is moved and deleted together with the other files.
+ * </ul>
  */
 final class RestoredDirectory {
   private static final String JOURNAL_FILE = "simulated-journal";

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Runs each {@link RandomSimulation} with new seeds: {@code mvn -Psearch -Dsim.minutes=60}.
- * docs/internals/simulation.md has the other properties.
+ * Searches for bugs by running each {@link RandomSimulation} with new seeds for a given time. Start
+ * a search with {@code mvn -Psearch -Dsim.minutes=60}. The other system properties are described in
+ * docs/internals/simulation.md.
  */
 @ExtendWith(WithoutLogging.class)
 class SeedSearch {

@@ -9,11 +9,12 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /**
- * Makes {@link UUID#randomUUID} on simulated nodes depend only on the seed of the run.
+ * Makes {@link UUID#randomUUID} on simulated nodes depend only on the seed of the run. Code outside
+ * the simulated nodes still receives secure random numbers.
  *
- * <p>Pekko stores a random UUID of the writer with each event. It changes the size of encoded
- * digests and of compressed pages by a few bytes, and with it the time that a copy takes. The same
- * seed would then give different runs. All other threads still get secure random numbers.
+ * <p>Pekko stores a random writer UUID with each event, which changes the size of encoded digests
+ * and compressed pages by a few bytes, and therefore the duration of a replica copy. Without this
+ * class, the same seed would produce different runs.
  */
 final class SeededUuids extends SecureRandomSpi {
   private static final Object GENERATOR = generatorOfUuids();

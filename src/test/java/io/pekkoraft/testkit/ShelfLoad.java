@@ -26,8 +26,9 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 
 /**
- * Two instances of a view query and change overlapping ranges, now and then by more than a Raft
- * command holds, while all hosts read. {@link ShelfOracle} checks each batch.
+ * A workload in which two instances of a view query and change overlapping ranges of rows while all
+ * hosts read the view. Some of the changes are too large for a single Raft command. The events are
+ * {@link Shelving}s, and {@link ShelfOracle} checks the view after each committed batch.
  */
 public final class ShelfLoad {
   static final int INSTANCES = 2;

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.persistence.query.Sequence;
 
 /**
- * Checks the view of a {@link ShelfLoad} after each batch. It must be what the events give if they
- * run one after the other, in the order of their commits. A backup and the archive restore a group
- * as it was after some batch, so this covers them too.
+ * Checks the view of a {@link ShelfLoad} after each committed batch. The view must equal the result
+ * of applying the events one at a time, in the order of their commits. Backups and the archive
+ * restore a group to its state after some batch, so this check also covers restored data.
  */
 final class ShelfOracle {
   private final PayloadCodec codec;

@@ -16,10 +16,11 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * An event of a {@link ShelfLoad}. What it changes depends on the ranges that it reads, so the view
- * shows in which order the events have taken effect, and whether each has seen all before it.
+ * An event of a {@link ShelfLoad}. The changes that an event makes depend on the ranges of rows
+ * that it reads. The view therefore shows in which order the events took effect, and whether each
+ * event saw the changes of all earlier events.
  *
- * @param number no other event has it
+ * @param number the unique number of the event
  */
 record Shelving(Kind kind, int number, int shelf, int height) implements CborSerializable {
   enum Kind {

@@ -17,16 +17,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A process of the command line, such as {@code backup promote}, in a simulated world.
+ * Runs a command-line process, such as {@code backup promote}, inside a simulation.
  *
- * <p>These commands are blocking code, and their races happen between two requests to the archive:
- * a promotion reads the final segment, the cluster reopens, and then the promotion writes its
- * decision. The only thread of the {@link World} could not interleave them there. So each command
- * has a thread, which is used as a coroutine: either the world's thread runs, or the thread of one
- * command, but never both. The command returns control whenever it {@linkplain #sleep sleeps}, so
- * the run still depends only on its seed.
+ * <p>These commands are blocking code, and their races occur between two requests to the archive.
+ * For example, a promotion reads the final archive segment, the cluster reopens, and then the
+ * promotion writes its decision. The single thread of the {@link World} cannot produce such an
+ * interleaving, so each command has its own thread, which acts as a coroutine: at any time, either
+ * the world's thread or the thread of one command runs. The command yields control whenever it
+ * {@linkplain #sleep sleeps}, so the run still depends only on its seed.
  *
- * @param <R> the result of the command
+ * @param <R> the type of the command's result
  */
 final class SimulatedCommand<R> {
   private final Hosts hosts;

@@ -25,9 +25,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * An open database in {@link SimulatedFiles}. It serves reads from memory. A flush writes a table,
- * and a compaction replaces all tables, so a deleted value stays in the files as it does in
- * RocksDB. The monitor of the files guards it.
+ * A replacement for RocksDB in simulations: an open database that stores its files in {@link
+ * SimulatedFiles} and serves reads from memory. A flush writes a table file and a compaction
+ * replaces all table files, so a deleted value remains in the files until a compaction, as it does
+ * in RocksDB. The state of the engine is guarded by the monitor of the {@code SimulatedFiles}.
  */
 final class SimulatedEngine implements StorageEngine {
   private static final String MANIFEST = "MANIFEST-1";

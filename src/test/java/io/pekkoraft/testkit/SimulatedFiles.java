@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The files of an event store on a simulated disk. They hold real bytes, which hard links share. A
- * power cut loses a random part of what is not synced: the end of a file, and any of the changes of
- * a directory. Thread-safe.
+ * An in-memory file system for the event store on a simulated disk. The files hold real bytes, and
+ * hard links share their content. A power failure loses a random part of the unsynced data, which
+ * can be the end of a file or any of the changes to a directory. This class is thread-safe.
  */
 public final class SimulatedFiles implements StoreFiles {
   private final RandomGenerator random;

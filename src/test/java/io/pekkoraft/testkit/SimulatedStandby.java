@@ -27,9 +27,11 @@ import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 
 /**
- * The three machines of a standby or of a restore, and the commands {@code backup restore} and
- * {@code backup promote} for them. The commands run the production {@link Standby} and {@link
- * Promotion}, and pass what they would print to the {@link DisasterOracle}.
+ * Simulates the three machines of a standby or a restore, and runs the commands {@code backup
+ * restore} and {@code backup promote} for them. A standby is a set of data directories that follows
+ * a cluster's archive until it is promoted to a new cluster. The commands use the production {@link
+ * Standby} and {@link Promotion}, and pass the results that they would print to the {@link
+ * DisasterOracle}.
  */
 final class SimulatedStandby {
   static final int NODES = 3;

@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 
-/** The event store on a simulated {@link Disk}, and its faults. */
+/**
+ * Provides the event store on a simulated {@link Disk}, with methods that inject faults such as low
+ * free space, a failed write, or the loss of all of the store's files.
+ */
 public final class SimulatedStore implements Disk.Store {
   /** Where its files are. */
   public static final Path DIRECTORY = Path.of("/data/state");

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The format of a {@link SimulatedEngine}'s tables: changes in the order in which they apply. As in
- * RocksDB, a table with a damaged value can be opened, and only the read of that value fails.
+ * The file format of a {@link SimulatedEngine}'s tables. As in RocksDB, a table with a corrupt
+ * value can still be opened, and only reading that value fails. A table lists changes in the order
+ * in which they apply, each in this format:
  *
  * <pre>
  *   key length, value length (-1 for a delete), key, CRC-32C of these, value, its CRC-32C

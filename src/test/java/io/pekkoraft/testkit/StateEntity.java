@@ -12,7 +12,11 @@ import org.apache.pekko.persistence.typed.state.javadsl.EffectBuilder;
 import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
 import org.apache.pekko.persistence.typed.state.scaladsl.Effect;
 
-/** A {@code DurableStateBehavior} with a tag. */
+/**
+ * The actor of a {@link ModelEntity} that stores a durable state. It is a {@code
+ * DurableStateBehavior} with a tag, and reports what it recovers and stores to its {@link
+ * Activation}.
+ */
 final class StateEntity extends DurableStateBehavior<Command, Written> {
   private final Activation activation;
   private final ActorContext<Command> context;

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A run fails if its peers hold different states, and the failure message explains why. */
+/**
+ * Tests that a simulation fails if its peers hold different states, and that the failure message
+ * explains the cause.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

@@ -18,8 +18,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * An operator closes three hosts while they get writes. The oracle requires that the archive never
- * offers a final segment that lacks a committed write.
+ * Scenarios in which an operator closes a cluster of three simulated hosts while clients are
+ * writing. A closed cluster acknowledges no more writes, and its archive ends with a final segment,
+ * up to which the archive must contain all writes. The scenarios repeatedly check that the archive
+ * never offers a final segment while a committed write is missing from the archive.
  */
 public final class StopScenarios {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);

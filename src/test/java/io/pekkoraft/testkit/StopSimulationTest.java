@@ -5,7 +5,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A closed cluster commits no write after its final segment. */
+/**
+ * Tests that a cluster that was closed for writes ({@code ctl close}) commits no write after the
+ * final segment of its archive. The tests run the {@link StopScenarios} on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class StopSimulationTest {

@@ -22,8 +22,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * All data that one persistence id has in a replica. The payloads of {@link RepairLoad} are unique
- * texts, so that a comparison of two instances shows exactly what a batch has changed.
+ * The events, snapshots and durable state that a replica stores for one persistence id. The
+ * payloads that {@link RepairLoad} writes are unique strings, so comparing the instances from
+ * before and after a batch shows exactly what the batch changed.
  */
 record StoredEntity(
     EventPage history, List<SnapshotRecord> snapshots, Optional<StateRecord> state) {

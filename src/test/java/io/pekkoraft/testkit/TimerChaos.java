@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Starts, restarts and cancels timers under random faults. With every other seed, releases of the
- * state machine are also deployed and rolled back at random. The oracles judge the run.
+ * A random simulation that starts, restarts and cancels the timers of a state machine under faults.
+ * If the seed is even, releases of the state machine are also deployed and rolled back at random.
+ * The simulator's oracles check the run.
  */
 public final class TimerChaos implements Chaos.Workload {
   private static final int MILLIS = 15_000;

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
-/** Scenarios about timers. The oracles check in each of them that no timer is early or repeated. */
+/**
+ * Scenarios for the timers of a state machine, using {@link Alarms}. In every scenario, the
+ * simulator's oracles check that no timer fires early or twice.
+ */
 public final class TimerScenarios {
   private static final Duration SLACK = Duration.ofMillis(100);
 

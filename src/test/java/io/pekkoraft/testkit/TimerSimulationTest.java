@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Timers in a simulated group. */
+/**
+ * Tests the timers of a state machine in a simulated group, by running {@link TimerScenarios} and
+ * {@link TimerChaos} with several seeds.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

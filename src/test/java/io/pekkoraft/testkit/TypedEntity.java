@@ -16,7 +16,11 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
-/** An {@code EventSourcedBehavior} with tags and retention, as in the reference application. */
+/**
+ * The actor of a {@link ModelEntity} that uses the typed event sourcing API. It is an {@code
+ * EventSourcedBehavior} with tags and snapshot retention, like the entities of the sample shop, and
+ * reports what it recovers and stores to its {@link Activation}.
+ */
 final class TypedEntity extends EventSourcedBehavior<Command, Written, Written> {
   private final Activation activation;
   private final ActorContext<Command> context;

@@ -28,10 +28,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Writes secrets, deletes them, and damages replicas, on hosts that scrub and erase within seconds.
+ * A workload that writes unique payloads ("secrets"), deletes them, and corrupts replicas. Its
+ * hosts are configured to scrub (verify their stored data in the background) and to erase deleted
+ * data from their files within seconds.
  *
- * <p>The {@link ErasureOracle} watches the deadline. A sound replica that is outvoted fails the run
- * too, because a {@link Host} accepts the failure of a peer only in a group that was damaged there.
+ * <p>The {@link ErasureOracle} checks the erasure deadline. The run also fails if a scrub wrongly
+ * rejects an intact replica as differing from the majority, because a {@link Host} tolerates the
+ * failure of a peer only in a group that the scenario has corrupted on that host.
  */
 final class UpkeepLoad {
   static final Duration ERASE_WITHIN = Duration.ofSeconds(20);

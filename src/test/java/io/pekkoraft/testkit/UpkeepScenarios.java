@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/** Scenarios of the scrub and the erasure on simulated hosts: see {@link UpkeepLoad}. */
+/**
+ * Scenarios for the scrub, which verifies stored data in the background, and for erasure, which
+ * removes deleted data from the files. The scenarios run an {@link UpkeepLoad} on simulated hosts.
+ */
 public final class UpkeepScenarios {
   private UpkeepScenarios() {}
 

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the scrub and the erasure on simulated nodes. */
+/**
+ * Tests the scrub (the background verification of stored data) and erasure (the removal of deleted
+ * data from the files) by running the {@link UpkeepScenarios} on simulated nodes.
+ */
 @Tag("simulated")
 @Slow
 class UpkeepSimulationTest {

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Scenarios about rolling deployments of a state machine whose rules change. */
+/**
+ * Scenarios in which a new version of a state machine, which applies commands by different rules,
+ * is deployed to one simulated peer at a time.
+ */
 public final class VersionScenarios {
   private static final String SNAPSHOTS =
       "snapshots { min-entries = 2, max-entries = 2, keep-size = 0 }";

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Versions of a state machine in a simulated group. */
+/**
+ * Tests upgrades and rollbacks of a state machine's version in a simulated group, by running {@link
+ * VersionScenarios} and {@link HistoryScenarios}.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 @Slow

@@ -5,9 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link ViewLoad} with failing handlers, of which some instances run twice. Each run has an
- * eviction, and then a rebuild, lost replies, moves and the rollout of a new index in a random
- * order. A random fault follows each, and faults overlap.
+ * A random simulation of a {@link ViewLoad} in which handlers fail and some projection instances
+ * run twice. Each run starts with the eviction of a node from the cluster. A rebuild, lost replies,
+ * moves of instances and the rollout of a new index then follow in a random order. A random fault
+ * is injected after each of these steps, and the faults can overlap.
  */
 final class ViewChaos {
 

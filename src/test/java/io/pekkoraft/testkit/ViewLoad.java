@@ -40,8 +40,9 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.javadsl.Handler;
 
 /**
- * An application with projections: it writes {@link Booking}s, folds them into a view with one
- * instance for each range of slices, and publishes them at least once.
+ * A workload with two projections of the {@link Booking} events that it writes. One projection
+ * aggregates the events into a view, with one instance for each range of slices, and the other
+ * publishes them at least once. A {@link ViewOracle} checks both projections.
  */
 final class ViewLoad {
   static final int INSTANCES = 3;

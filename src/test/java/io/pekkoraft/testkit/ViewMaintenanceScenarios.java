@@ -37,9 +37,9 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 
 /**
- * Scenarios of the work beside a view's events: the switch of a rebuild, a new index, and what an
- * operator does about an instance that no longer runs. The view counts the events of each entity,
- * with one instance for the tag "a" and one for the tag "b".
+ * Scenarios for the maintenance of a view: switching readers to the rebuilt rows, adding an index,
+ * and an operator's handling of a projection instance that no longer runs. The view counts the
+ * events of each entity, with one instance for the tag "a" and one for the tag "b".
  */
 public final class ViewMaintenanceScenarios {
   private static final String NAME = "counts";

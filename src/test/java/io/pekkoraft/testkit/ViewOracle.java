@@ -40,11 +40,11 @@ import org.apache.pekko.persistence.query.Sequence;
 
 /**
  * Checks the projections of a {@link ViewLoad} after each of their writes. The view and each
- * complete index must be the fold of the events up to the stored offsets, and the write must follow
- * those events in the one order.
+ * complete index must equal the result of applying the events up to the stored offsets, and the
+ * write must follow those events in the store's global order of writes.
  *
- * <p>That covers each restore: a backup has what was committed at one instant, and the archive
- * restores a prefix of the order.
+ * <p>These checks also cover every possible restore, because a backup contains what was committed
+ * at one instant, and the archive restores a prefix of the global order.
  */
 final class ViewOracle {
   private static final String VIEW = Booking.VIEW.name();

@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.util.function.BiConsumer;
 
 /**
- * Short scenarios of a {@link ViewLoad} on three hosts. Each brings about the situation in which
- * one rule is needed, so that its mutant fails with almost any seed.
+ * Short scenarios for a {@link ViewLoad} on three simulated hosts. Each scenario creates the
+ * situation in which one rule of the implementation is needed, so that a mutant (a deliberately
+ * introduced bug) that breaks the rule is detected with almost any seed.
  */
 public final class ViewScenarios {
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);

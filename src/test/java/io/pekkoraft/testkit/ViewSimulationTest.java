@@ -8,7 +8,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs projections and their views on simulated nodes. */
+/**
+ * Tests projections and their views on simulated nodes. The scenarios are in {@link ViewScenarios},
+ * {@link LocalReadScenarios}, {@link ViewMaintenanceScenarios}, {@link ShelfLoad} and {@link
+ * ViewChaos}.
+ */
 @Tag("simulated")
 @Slow
 class ViewSimulationTest {

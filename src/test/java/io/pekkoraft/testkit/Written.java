@@ -4,14 +4,14 @@ import io.pekkoraft.CborSerializable;
 import java.util.Arrays;
 
 /**
- * An event or a durable state of a {@link ModelEntity}. It says where it belongs, so that a
- * recovery or a query can tell whether anything is missing before it. The state of an event-sourced
- * actor, and its snapshot, is its last event.
+ * An event or a durable state that a {@link ModelEntity} writes. Each value records its position in
+ * the entity's history, so a test can detect whether a recovery or a query has omitted anything
+ * before it. An event-sourced actor uses its last event as its state and as its snapshot.
  *
- * @param number the sequence number or the revision
- * @param previous the number of the event before it; 0 for the first
- * @param value differs between all writes; 0 for an empty or deleted state
- * @param endsWrite whether it is the last event of its atomic write
+ * @param number the sequence number of the event, or the revision of the durable state
+ * @param previous the sequence number of the preceding event, or 0 for the first event
+ * @param value a number that is unique among all writes, or 0 for an empty or deleted state
+ * @param endsWrite true if this is the last event of its atomic write
  */
 record Written(long number, long previous, int value, boolean endsWrite, byte[] padding)
     implements CborSerializable {

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Certificates that {@code tools/make-certificates} has created. */
+/**
+ * Creates TLS certificates for a test by running the script {@code tools/make-certificates}, and
+ * provides their files and the matching settings.
+ */
 public final class Certificates {
   private final Path directory;
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The health checks that reference.conf adds to Pekko Management. */
+/** Tests the health checks that the library's reference.conf adds to Pekko Management. */
 @Slow
 class ManagementTest {
   @AutoClose("shutdownTestKit")

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The three ways to serve the console and the admin routes. */
+/**
+ * Tests the three ways to serve the web console and the admin routes: on the library's own HTTP
+ * port, on another HTTP server of the application, and through Pekko Management.
+ */
 @Slow
 class RaftManagementTest {
   private static final String TOKEN = "0123456789abcdef0123";

@@ -29,7 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Machine groups with the includes that run on one node. */
+/**
+ * Tests {@link ClusterRaft} on a single node, with the configuration includes that need no cluster.
+ * {@code ClusterRaft} starts machine groups, which run an application's state machine on nodes that
+ * the library chooses.
+ */
 @Slow
 class ClusterRaftInOneJvmTest {
   @TempDir private Path directory;

@@ -39,7 +39,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A machine group on real nodes. */
+/**
+ * Tests the life cycle of a machine group on the real nodes of a Pekko Cluster. A machine group is
+ * started with {@link ClusterRaft}, and runs an application's state machine on nodes that the
+ * library chooses.
+ */
 @Slow
 class ClusterRaftTest {
   private static final String NAME = "sum";

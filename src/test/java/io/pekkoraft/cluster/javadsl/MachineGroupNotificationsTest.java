@@ -21,7 +21,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Subscribers and the leader's actor of a group whose log begins anew, as after a restore. */
+/**
+ * Tests what happens when the log of a {@link ClusterRaft} group starts again from the beginning,
+ * as it does after a restore. The test deletes a group and creates it again, and then checks the
+ * group's subscribers and the actor that was started with {@code spawnWhileLeader}.
+ */
 @Slow
 class MachineGroupNotificationsTest {
   @AutoClose("shutdownTestKit")

@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An application's tests put their settings on top of those for production. None touches its data
- * directory.
+ * Tests the setup in which an application's own tests put test settings on top of the production
+ * settings. Each test also verifies that nothing is written to the data directory that the
+ * production settings name.
  */
 @FullTier
 class ApplicationTestsTest {

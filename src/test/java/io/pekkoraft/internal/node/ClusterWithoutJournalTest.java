@@ -58,7 +58,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Real nodes with the include {@code pekko-raft-cluster}, which run only machine groups. */
+/**
+ * Tests a cluster without the replicated journal, on real nodes that use the include {@code
+ * pekko-raft-cluster}. Such a cluster hosts machine groups (Raft groups that run an application's
+ * state machine), but no event store.
+ */
 @Slow
 class ClusterWithoutJournalTest {
   private static final String WITHOUT_JOURNAL = "pekko-raft-cluster";

@@ -33,7 +33,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The ways in which applications load their settings. */
+/**
+ * Tests that the library's configuration includes work with the various ways in which applications
+ * load their settings, for example from a named block of a larger file.
+ */
 @Slow
 class ConfigLayoutsTest {
   private static final String SETTINGS =

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Follows "Stop all nodes" in docs/journal/persistence.md. */
+/**
+ * Tests the procedure "Stop all nodes" in docs/journal/persistence.md, with sharded entities that
+ * persist events while they stop.
+ */
 @LongRun
 class FullStopTest {
   private static final EntityTypeKey<String> KEY = EntityTypeKey.create(String.class, "Guest");

@@ -20,9 +20,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The machine whose log release 0.3.0 has written to {@code src/test/resources/logs/0.3.0.zip}. Its
- * state is the list of the payments that took effect. This file uses only the API of 0.3.0, and the
- * names of its classes are part of the kept data. The data was written with:
+ * The state machine whose log was written by release 0.3.0 and is kept in {@code
+ * src/test/resources/logs/0.3.0.zip} for {@link KeptLogTest}. Its state is the list of the payments
+ * that took effect. This file uses only the API of 0.3.0, and its classes must not be renamed,
+ * because the stored data contains their names. The data was written with these commands:
  *
  * <pre>
  * javac -parameters -cp pekko-raft-0.3.0.jar -d classes KeptLedger.java

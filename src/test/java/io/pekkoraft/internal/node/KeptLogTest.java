@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replays the log of {@link KeptLedger}, in which release 0.3.0 has refused several commands, and
- * continues {@link KeptProjection}.
+ * Tests that the current code can continue from data that release 0.3.0 wrote. One test replays the
+ * log of {@link KeptLedger}, which contains several commands that 0.3.0 rejected. The other test
+ * resumes {@link KeptProjection} from its stored offset.
  */
 @Slow
 class KeptLogTest {

@@ -24,9 +24,10 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.javadsl.Handler;
 
 /**
- * A projection without a view, whose offset release 0.3.0 has written to {@code
- * src/test/resources/logs/0.3.0-projection.zip}. This file uses only the API of 0.3.0. Its {@link
- * #main} wrote the data, with the main and test classes of that release on the class path.
+ * A projection without a view, whose offset was written by release 0.3.0 and is kept in {@code
+ * src/test/resources/logs/0.3.0-projection.zip} for {@link KeptLogTest}. This file uses only the
+ * API of 0.3.0. The data was written by running {@link #main} with the main and test classes of
+ * that release on the class path.
  */
 public final class KeptProjection implements AutoCloseable {
   static final String ID = "Note|1";

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the start of the event groups in one actor system. */
+/**
+ * Tests how the event groups (the Raft groups that store the event store's entities) start when the
+ * whole store runs in a single actor system.
+ */
 class OneJvmStartTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -23,7 +23,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** This build and the {@link NextRelease} take turns on the data directory of one JVM. */
+/**
+ * Tests the upgrade and the rollback of an event store that runs in a single JVM. The current code
+ * and {@link NextRelease}, a modified copy that supports one more format version, run alternately
+ * on the same data directory.
+ */
 @FullTier
 class OneJvmUpgradeTest {
   @TempDir Path directory;

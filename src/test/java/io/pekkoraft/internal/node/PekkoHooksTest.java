@@ -15,7 +15,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An empty mailbox setting has the effect of a release of Pekko that renames the actor. */
+/**
+ * Tests that a node fails to start if the library cannot install its mailboxes in certain internal
+ * actors of Pekko. This would happen if a new Pekko release renamed one of these actors. The tests
+ * simulate such a release by setting the actor's mailbox to an empty string.
+ */
 @Slow
 class PekkoHooksTest {
   @TempDir Path directory;

@@ -33,7 +33,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node checks the mode of its directory, and its event store against its log. */
+/**
+ * Tests the checks that a node performs when it starts. For example, the data directory must have
+ * been created for the same mode (single JVM or cluster), and the data of the event store must not
+ * be newer than its Raft log.
+ */
 @FullTier
 class StartChecksTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");

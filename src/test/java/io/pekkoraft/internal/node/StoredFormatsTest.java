@@ -85,11 +85,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Reads the data directory, the backup and the archive that each release and this build have
- * written. Never change such a file. {@code -Dformats.write=VERSION} adds that of a new release.
+ * Tests that the current code can read the data directory, the backup and the archive that each
+ * release wrote, and those that it writes itself. The data of each release is kept as a zip file in
+ * {@code src/test/resources/releases}. Never change these files; run this test with {@code
+ * -Dformats.write=VERSION} to add the file for a new release.
  *
- * <p>The data is read years after it was written, so no assertion may depend on the date. {@link
- * StoredMachines} and {@link StoredViews} have the kinds of data that the export of 0.2.0 lacks.
+ * <p>The data is read years after it was written, so no assertion may depend on the current date.
+ * {@link StoredMachines} and {@link StoredViews} provide the kinds of data that the export of
+ * release 0.2.0 does not contain.
  */
 @Slow
 class StoredFormatsTest {

@@ -27,11 +27,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
- * The machine groups of {@link StoredFormatsTest}: one with timers, timestamps and a version, and
- * one with a held lock. The data of releases has the names of this class, its records and their
- * components: don't rename them.
+ * Provides the machine groups (Raft groups that run an application's state machine) for {@link
+ * StoredFormatsTest}: one group with timers, timestamps and a machine version, and one group with a
+ * held lock. Do not rename this class, its records or their components, because the stored data of
+ * earlier releases contains these names.
  *
- * <p>Timers count only while a node runs, so the age of the data has no effect on them.
+ * <p>The timers advance only while a node is running, so the age of the stored data has no effect
+ * on them.
  */
 final class StoredMachines {
   private static final int WRITTEN_VERSION = 2;

@@ -48,10 +48,12 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
- * Two views of {@link StoredFormatsTest}. The view "orders" has named tables, compound keys and
- * indexes, a version, a skipped event, slices that were handed over, and deleted events that wait
- * for it. The view "fillers" has an accepted gap, the rows of a finished rebuild, and a rebuild in
- * progress. The data of releases has the name and the shape of {@link Line}: don't change them.
+ * Provides two views (read models that projections fill) for {@link StoredFormatsTest}. The view
+ * "orders" has named tables, compound keys and indexes, a version, a skipped event, slices that
+ * were handed over between projection instances, and deleted events that are retained until the
+ * view has processed them. The view "fillers" has an accepted gap (events that were removed before
+ * it read them), the rows of a finished rebuild, and a rebuild in progress. Do not change the name
+ * or the components of {@link Line}, because the stored data of earlier releases contains them.
  */
 final class StoredViews {
   /** With the default, held events would expire 3.5 days after a release. */

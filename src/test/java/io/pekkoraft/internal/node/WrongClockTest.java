@@ -37,7 +37,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Running nodes whose wall clocks are shifted. */
+/**
+ * Tests that offsets, timestamps, queries by time and erasures remain correct on running nodes
+ * whose wall clocks are wrong. The tests shift a clock by a year.
+ */
 @Slow
 class WrongClockTest {
   private static final Duration YEAR = Duration.ofDays(365);

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Damages files as a disk does. */
+/** Flips single bits in files, to simulate corruption on a disk. */
 public final class BitFlips {
   private BitFlips() {}
 

@@ -13,7 +13,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A store with one group and no writer. It answers at once, and sweeps only on request. */
+/**
+ * A test client for an in-memory event store with a single event group. The client executes each
+ * request immediately on the group's data, without a writer actor. The keys of deleted data are
+ * swept (physically removed) only when the test requests it.
+ */
 public final class InMemoryClient implements TestClient {
   public final InMemoryEventGroup group =
       new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);

@@ -18,7 +18,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** Runs tasks when the test says so, on a virtual clock. */
+/**
+ * Runs tasks, timers and actors on the test's thread, with a virtual clock. Nothing runs until the
+ * test calls {@link #runTasks} or advances the clock with {@link #pass}.
+ */
 public final class ManualHost implements ReaderHost {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final NavigableMap<Long, List<Runnable>> timers = new TreeMap<>();

@@ -5,7 +5,10 @@ import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** An {@link EventClient} of a test, which knows the requests of projections as a node's does. */
+/**
+ * The base interface for the {@link EventClient}s of tests. It implements {@link #holds} with the
+ * requests of projections, in the same way as the client of a real node.
+ */
 public interface TestClient extends EventClient {
   @Override
   default CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {

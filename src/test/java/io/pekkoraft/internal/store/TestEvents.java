@@ -27,7 +27,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Values for the tests of the event store. */
+/**
+ * Creates sample events, snapshots, durable states and requests for the tests of the event store.
+ */
 public final class TestEvents {
   /** The smallest limit that the settings allow. */
   public static final int MAX_BATCH_BYTES = 63 << 10;

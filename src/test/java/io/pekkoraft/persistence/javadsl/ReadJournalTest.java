@@ -52,7 +52,10 @@ import org.junit.jupiter.api.io.TempDir;
 import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.FutureConverters;
 
-/** Pekko's query interfaces, on the plugins in one JVM. */
+/**
+ * Tests {@link RaftReadJournal} through Pekko's persistence query interfaces. The tests run the
+ * library's persistence plugins in one JVM.
+ */
 @Slow
 class ReadJournalTest {
   @AutoClose private static PersistenceSystems systems;

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a process can't start, it prints one line with the cause and what to do. */
+/**
+ * Tests that a process that cannot start prints one line that gives the cause and what to do about
+ * it.
+ */
 class CannotStartTest {
   @TempDir private Path data;
   private int nodePort = FreePorts.next();

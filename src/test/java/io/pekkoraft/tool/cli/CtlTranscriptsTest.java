@@ -62,8 +62,9 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Runs each {@link Transcript} in {@code src/test/resources/transcripts} against real nodes. After
- * a change of an output, run this test with {@code -Dgolden=write}, and read the difference.
+ * Tests the output of {@code ctl} by running each {@link Transcript} in {@code
+ * src/test/resources/transcripts} against real nodes. After changing the output of a command, run
+ * this test with {@code -Dgolden=write} to update the transcripts, and review the diff.
  */
 @Slow
 class CtlTranscriptsTest {

@@ -31,7 +31,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A data directory with three replicas in one event store. */
+/**
+ * Tests a data directory whose event store holds all three replicas of one group. The tests restart
+ * and erase the replicas, and inspect the directory with the commands {@code journal dump} and
+ * {@code journal verify}.
+ */
 @Slow
 class EventStoreDirectoryTest {
   private static final String GROUP = "stored";

@@ -70,7 +70,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Exports of four groups on three nodes. The last test makes the store large. */
+/**
+ * Tests {@code ctl export} on a store with four event groups on three nodes. The tests share the
+ * store, so the test that makes the store large runs last.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)
 @FullTier

@@ -8,7 +8,11 @@ import io.pekkoraft.FullTier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The driver refuses each of these URLs before it connects. */
+/**
+ * Tests how {@code migrate from-jdbc} handles the JDBC URL in the environment variable {@code
+ * PEKKO_RAFT_JDBC_URL}, by running the command in a separate JVM. The tests need no database,
+ * because the driver rejects each of the URLs before it connects.
+ */
 @FullTier
 class MigrateCommandTest {
   @Test

@@ -9,8 +9,9 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Runs the console blocks of a page with the real programs. A command begins with a prompt, goes on
- * in indented lines, and is followed by its whole standard output.
+ * Runs the console examples of a documentation page with the real programs, and compares their
+ * output with the page. In an example, a command starts with the prompt {@code $}, may continue on
+ * indented lines, and is followed by its complete standard output.
  */
 public final class PageScripts {
   private static final String TOOL = "pekko-raft ";

@@ -65,9 +65,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * An operator's work with projections, each step on another node than the one that has the
- * knowledge: "store" has the two groups, "worker" runs the instances, and "front" serves HTTP. The
- * last tests delete events and kill nodes.
+ * Tests the operator commands for projections on a cluster whose nodes have separate roles, so that
+ * each command needs information from another node. The node "store" holds the two event groups,
+ * "worker" runs the projection instances, and "front" serves HTTP. The tests share the cluster, so
+ * those that delete events or kill nodes run last.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)

@@ -75,7 +75,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Repairs and cleanups of one store, through the command line and through the API. */
+/**
+ * Tests the repair and cleanup of stored data, both through the command line and through the API.
+ * The tests share one store, which runs on a single node.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class RepairCommandsTest {

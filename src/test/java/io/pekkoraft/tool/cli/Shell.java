@@ -16,7 +16,10 @@ import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/** Runs the command line in this process, without a terminal. */
+/**
+ * Runs the {@code pekko-raft} command line in the test's JVM, without a terminal, and captures its
+ * exit code and output.
+ */
 public final class Shell {
   private Shell() {}
 

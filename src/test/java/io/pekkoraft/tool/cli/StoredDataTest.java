@@ -45,7 +45,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads and erases persistence ids of any form with {@code ctl}, on one node with a disk. */
+/**
+ * Tests reading and erasing stored data with {@code ctl}, including persistence ids of unusual
+ * forms. The tests run against one node with a data directory.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class StoredDataTest {

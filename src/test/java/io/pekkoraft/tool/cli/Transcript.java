@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * Runs the commands in a text file, and compares each whole output with the one below the command.
- * With {@code -Dgolden=write}, it writes the outputs that differ into the file instead.
+ * Runs the commands in a text file, and compares the complete output of each command with the
+ * output recorded below it. With {@code -Dgolden=write}, outputs that differ are written to the
+ * file instead.
  *
  * <pre>
  * # A comment.
@@ -30,10 +31,11 @@ import org.junit.jupiter.api.function.Executable;
  * [exit code 1]
  * </pre>
  *
- * <p>A line with {@code %} runs a step that the test has defined. A command with {@code # until:}
- * is repeated until it prints the recorded output, so it must be harmless to repeat. A recording
- * has no output to wait for, and waits for the regular expression after the colon. The file has
- * real times, sizes and so on; {@link VaryingOutput} says which of them the comparison ignores.
+ * <p>A line that starts with {@code %} runs a step that the test has defined. A command with {@code
+ * # until:} is repeated until it prints the recorded output, so it must be safe to repeat. With
+ * {@code -Dgolden=write}, the expected output is not known yet, so the command is repeated until
+ * its output matches the regular expression after the colon. The file contains real times, sizes
+ * and similar values, and {@link VaryingOutput} defines which of them the comparison ignores.
  */
 final class Transcript {
   static final Path DIRECTORY = Path.of("src/test/resources/transcripts");

@@ -8,7 +8,10 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** A dashboard that accepts two pages, and disconnects a stalled one after 2 s. */
+/**
+ * Creates a dashboard route with low limits for tests. The dashboard accepts two open browser pages
+ * at a time, and disconnects a page that has stopped reading after 2 s.
+ */
 public final class SmallDashboard {
   private static final DashboardSettings SETTINGS =
       new DashboardSettings(

@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.WebElement;
 
 /**
- * How a browser renders the dashboard. Most tests replace the responses of the server with prepared
- * JSON.
+ * Tests how a real browser renders the dashboard. Most tests replace the responses of the server
+ * with prepared JSON.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The key-value demo's HTTP interface, with a real server and a real group. */
+/**
+ * Tests the HTTP interface of the key-value demo, using a real HTTP server and a group of three
+ * peers.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KeyValueHttpTest {
   private static final int MIB = 1024 * 1024;

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The state machine of the key-value store, without a group. */
+/**
+ * Tests the state machine of the key-value demo with {@code StateMachineTestKit}, without running a
+ * Raft group.
+ */
 class KeyValueTest {
   private static final Optional<Duration> TEN_SECONDS = Optional.of(ofSeconds(10));
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
-/** The page of the ticket office in a real browser. */
+/** Tests the web page of the ticket office demo in a real browser. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(180)
 @FullTier

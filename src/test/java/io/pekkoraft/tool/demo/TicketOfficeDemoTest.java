@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ticket office demo with all its nodes in the process of the test. */
+/** Tests the ticket office demo, with all of its nodes running in the test's JVM. */
 @Timeout(300)
 @FullTier
 class TicketOfficeDemoTest {

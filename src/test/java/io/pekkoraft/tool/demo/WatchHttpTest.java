@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** The watch of the key-value store, with a real server and a real group. */
+/**
+ * Tests the key-value demo's watch endpoint, which streams changes of keys to a client. The tests
+ * use a real HTTP server and a group of three peers.
+ */
 @Slow
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

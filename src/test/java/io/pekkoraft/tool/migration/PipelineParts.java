@@ -2,7 +2,10 @@ package io.pekkoraft.tool.migration;
 
 import java.nio.file.Path;
 
-/** Gives the tests of a source those parts of the pipeline that otherwise only an import makes. */
+/**
+ * Exposes package-private parts of the migration pipeline, which normally only an import creates or
+ * calls, to the tests of the individual migration sources in other packages.
+ */
 public final class PipelineParts {
   private PipelineParts() {}
 

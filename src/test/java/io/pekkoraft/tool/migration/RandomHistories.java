@@ -47,9 +47,9 @@ import org.apache.pekko.stream.javadsl.Sink;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Lets the default plugins of an actor system write random histories, and compares a copy with what
- * these plugins return. It speaks the plugins' protocol, because an actor sees neither writers nor
- * metadata.
+ * Writes random entity histories through the default persistence plugins of an actor system, and
+ * compares a migrated copy with what those plugins return. This class sends the plugins' protocol
+ * messages directly, because a persistent actor cannot see writer UUIDs or metadata.
  */
 public final class RandomHistories {
   private static final List<String> TAGS = List.of("red", "green", "blü");

@@ -39,7 +39,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the pipeline does for each {@link RowSource}. Each case has its own namespace. */
+/**
+ * Tests the behavior that the migration pipeline provides for every {@link RowSource}. The test
+ * class itself acts as the source and serves rows from a list. Each test imports into its own
+ * namespace.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class RowSourceTest implements RowSource, PassRunner.Progress {

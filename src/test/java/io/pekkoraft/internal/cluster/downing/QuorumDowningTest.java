@@ -54,7 +54,11 @@ import scala.collection.immutable.IndexedSeq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Pekko's Cluster Sharding and a singleton with {@code include "pekko-raft"}. */
+/**
+ * Tests the quorum-based downing that {@code include "pekko-raft"} enables, on real nodes that run
+ * Pekko's Cluster Sharding and a cluster singleton. The test kills nodes and breaks network links,
+ * and checks that the shards and the singleton move to other nodes.
+ */
 @FullTier
 class QuorumDowningTest {
   private static final EntityTypeKey<Notebook.Write> KEY =

@@ -41,8 +41,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What the placement does on real nodes, and the simulator can't show: refusals, readiness, nodes
- * without a disk, and the administration. {@code PlacementChaosTest} moves and repairs replicas.
+ * Tests the placement of replicas on real nodes, for the behavior that the simulator cannot cover:
+ * the rejection of unsuitable nodes, readiness, nodes without a disk, and the administration
+ * commands. Moving and repairing replicas is tested in {@code PlacementChaosTest}.
  */
 @FullTier
 @FourEventLoops

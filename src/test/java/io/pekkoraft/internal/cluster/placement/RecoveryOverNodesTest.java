@@ -31,7 +31,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what an operator does when nodes have lost their data. */
+/**
+ * Tests, on real nodes, the procedures with which an operator recovers a cluster after nodes have
+ * lost their data.
+ */
 @FullTier
 @FourEventLoops
 class RecoveryOverNodesTest {

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** The key-value demo's HTTP interface for administration ({@code /raft}). */
+/**
+ * Tests the HTTP routes for administration ({@code /raft}) on a group of three peers that runs the
+ * key-value demo.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AdminHttpTest {

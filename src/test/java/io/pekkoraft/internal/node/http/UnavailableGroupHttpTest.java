@@ -31,7 +31,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
-/** The responses of the HTTP routes when the group can't serve a request. */
+/**
+ * Tests the responses of the HTTP routes when the Raft group cannot serve a request, for example
+ * because it has no leader.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 class UnavailableGroupHttpTest {

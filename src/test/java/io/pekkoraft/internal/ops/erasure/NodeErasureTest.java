@@ -64,7 +64,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Searches all files of running nodes for deleted payloads, rows and their keys. */
+/**
+ * Tests erasure, which removes the bytes of deleted data from disk. The tests search all files of
+ * running nodes for deleted payloads, view rows and row keys.
+ */
 @FullTier
 @FourEventLoops
 class NodeErasureTest {

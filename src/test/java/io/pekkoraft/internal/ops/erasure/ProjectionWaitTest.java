@@ -37,7 +37,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** An erasure waits while a view may have rows that its handler would have deleted. */
+/**
+ * Tests that an erasure (the removal of deleted data from disk) waits as long as a view may still
+ * contain rows that its projection handler would have deleted. For example, the projection may be
+ * paused, or may have skipped an event of the erased entity.
+ */
 class ProjectionWaitTest {
   private static final String ID = "Cart|1";
   private static final String OTHER = "Cart|2";

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** The log and the metrics of three nodes, which have more groups than get gauges of their own. */
+/**
+ * Tests the log output and the metrics of a cluster of three nodes. The cluster has more Raft
+ * groups than {@code metrics.max-groups}, which limits how many groups have their own gauges.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @FullTier

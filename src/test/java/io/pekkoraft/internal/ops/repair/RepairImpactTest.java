@@ -46,7 +46,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What repairs refuse, on a store in memory. The application has another snapshot store. */
+/**
+ * Tests which repairs (an operator's deletions of data and replacements of events) are rejected as
+ * harmful, and how a repair handles conflicting changes. The event store is in memory, and the
+ * application is configured with Pekko's local snapshot store instead of the library's.
+ */
 class RepairImpactTest {
   private static final String ID = "Cart|1";
 

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** From the answers of the peers p1 to p3 to the status. Each node is named after its peer. */
+/**
+ * Tests how the status of a cluster and its list of problems are derived from the responses of the
+ * peers p1 to p3. Each node has the same name as its peer.
+ */
 class ClusterDiagnosisTest {
   private static final GroupId ID = GroupId.of(1);
   private static final RaftStatusValue LEADER = follower("p1").withRole(Role.LEADER);

@@ -37,7 +37,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What the store does when a view has two generations, or is written by two releases. */
+/**
+ * Tests how the event store handles a view that has two builds during a rebuild, or that two
+ * releases of an application write to. A build consists of the offsets and rows of a projection
+ * since it was created or since a rebuild started.
+ */
 class BuildRulesTest {
   private static final String NAME = "sums";
   private static final Release OLD = new Release(1, "orders");

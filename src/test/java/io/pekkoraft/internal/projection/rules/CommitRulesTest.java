@@ -17,7 +17,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The limit on the memory that a small request takes when it deletes rows with many index keys. */
+/**
+ * Tests the limit on the memory that a commit to a view may use. Even a small request can exceed
+ * the limit if it deletes rows that have many index keys.
+ */
 class CommitRulesTest {
   private static final String NAME = "orders";
   private static final int BATCH_BYTES = 190 << 10;

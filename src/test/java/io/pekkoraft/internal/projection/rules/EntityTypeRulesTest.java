@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Releases that change the entity types of a source, as the store decides them. */
+/**
+ * Tests which requests the event store accepts when a new release of an application changes the
+ * entity types that a projection instance reads.
+ */
 class EntityTypeRulesTest {
   private static final String NAME = "book";
   private static final String SPLIT = "no longer reads all entity types";

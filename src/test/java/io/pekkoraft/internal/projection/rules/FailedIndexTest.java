@@ -19,7 +19,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The view has one row and the index "i" in use. A release adds the indexes "j" and "k". */
+/**
+ * Tests what happens when a new index of a view cannot be filled because it fails on an existing
+ * row. In each test, the view starts with one row and the working index "i", and a new release of
+ * the application adds the indexes "j" and "k".
+ */
 class FailedIndexTest {
   private static final String NAME = "sums";
   private static final List<String> ALL = List.of("i", "j", "k");

@@ -44,7 +44,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The requests of projections, as they may arrive: twice, late, or from two runs. */
+/**
+ * Tests how the event store handles the requests of projections, including requests that arrive
+ * twice, arrive late, or come from two competing runs (executions) of a projection instance.
+ */
 class ProjectionRulesTest {
   private static final String NAME = "sums";
   private static final Reservation NO_RESERVATION = new Reservation(0, 100, 0, 0);

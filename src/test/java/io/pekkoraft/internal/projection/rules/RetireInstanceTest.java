@@ -18,7 +18,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What the store holds back for a projection after an operator has retired an instance. */
+/**
+ * Tests which deleted events the event store still retains for a projection after an operator has
+ * retired one of the projection's instances.
+ */
 class RetireInstanceTest {
   private static final String NAME = "mail";
   private static final Feed A = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");

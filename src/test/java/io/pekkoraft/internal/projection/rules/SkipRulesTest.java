@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The list of skipped envelopes agrees with the offsets, or says that it is incomplete. */
+/**
+ * Tests that the stored list of the envelopes that a projection has skipped is either consistent
+ * with the projection's offsets or marked as incomplete.
+ */
 class SkipRulesTest {
   private static final String NAME = "sums";
 

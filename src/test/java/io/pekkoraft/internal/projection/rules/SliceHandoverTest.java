@@ -24,7 +24,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How the slices of a projection move between its instances, as the store decides it. */
+/**
+ * Tests the rules by which the event store moves the slices of a projection from one instance to
+ * another, for example when the number of instances changes.
+ */
 class SliceHandoverTest {
   private static final String NAME = "orders";
   private static final long RUN = 7;

@@ -36,7 +36,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * The validation of ranges, and a change of many rows that is cut off after each of its batches.
+ * Tests two aspects of a commit to a view. The commit must conflict with changes in the ranges of
+ * rows that its handler has read. A change of so many rows that it needs several batches must be
+ * atomic, which the tests check by interrupting the change after each batch.
  */
 class ViewChangeTest {
   private static final String NAME = "orders";

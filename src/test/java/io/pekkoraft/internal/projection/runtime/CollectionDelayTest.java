@@ -17,7 +17,11 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The test plays the view's leader, which answers the long polls of the instance. */
+/**
+ * Tests {@link CollectionDelay}, which pauses a projection instance briefly to collect events
+ * unless a reader is waiting for the view. The test acts as the leader of the view's Raft group,
+ * and answers the long polls with which the instance asks for waiting readers.
+ */
 class CollectionDelayTest implements TestClient {
   private final ManualHost host = new ManualHost();
   private final List<CompletableFuture<Object>> polls = new ArrayList<>();

@@ -15,7 +15,12 @@ import org.apache.pekko.persistence.query.Offset;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The test plays the query and the run's stream. Each envelope is its own offset. */
+/**
+ * Tests how {@link EnvelopeTracker} matches the envelopes of a projection's source with the
+ * elements that the query has delivered, and how it tracks uncommitted envelopes. The test acts as
+ * both the query and the projection's stream. For simplicity, an offset also serves as its own
+ * envelope.
+ */
 class EnvelopeTrackerTest {
   private final EnvelopeTracker<Offset, Offset> intake =
       new EnvelopeTracker<>(

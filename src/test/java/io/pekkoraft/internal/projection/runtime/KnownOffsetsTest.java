@@ -19,7 +19,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** One run with a source like Kafka's, whose one partition moves to a rival and back. */
+/**
+ * Tests how {@link KnownOffsets} tracks the offsets of one run (execution) of a projection instance
+ * with a Kafka-like source. The source has a single partition, which moves to a competing run,
+ * called the rival, and back.
+ */
 class KnownOffsetsTest {
   private static final long RUN = 1;
   private static final long RIVAL = 2;

@@ -18,7 +18,11 @@ import org.apache.pekko.persistence.query.Offset;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The test plays the queries, the stream and the commits of one run. */
+/**
+ * Tests how {@link SourceOrder} detects a projection source that merges, splits, reorders or
+ * repeats envelopes in a way that could lose or duplicate events. The test acts as the queries, the
+ * stream and the commits of one run (execution) of a projection instance.
+ */
 class SourceOrderTest {
   private static final String ACCEPTED = "accepted";
   private static final String LOSS = "marked as incomplete";

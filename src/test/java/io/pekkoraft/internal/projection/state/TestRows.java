@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Requests for the first generation of a view, without a running projection. */
+/**
+ * Creates event store requests that register, change and read a view, so that a test needs no
+ * running projection. The requests that write address build 0, which is the view's set of offsets
+ * and rows before any rebuild.
+ */
 public final class TestRows {
   public static final List<String> INDEXES = List.of("i");
 

@@ -13,7 +13,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** With another encoding, a query would miss the rows that an earlier release has indexed. */
+/**
+ * Compares the encoding of the index keys of views with golden files. If the encoding changed, a
+ * query would miss the rows that an earlier release has indexed.
+ */
 class IndexKeyFormatTest {
   private final RecordOutput keys = new RecordOutput();
 

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The limit on the memory that the queries of one transaction take. */
+/** Tests the limit on the memory for the rows that the queries of one view transaction load. */
 class LoadedRowsTest {
   private static final String NAME = "orders";
   private static final int ROWS = 1000;

@@ -44,7 +44,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Handlers that read from a follower, which each test keeps at an earlier state of the leader. */
+/**
+ * Tests projection handlers that read the rows of a view from the replica on their own node, which
+ * may be an outdated follower. The tests keep the follower at an earlier state of the leader's
+ * data, and check that outdated rows cause no wrong commit or failure.
+ */
 class LocalReadsTest {
   private static final View<String> VIEW = View.of("texts", String.class);
   private static final ViewIndex<String, String> SHORT =

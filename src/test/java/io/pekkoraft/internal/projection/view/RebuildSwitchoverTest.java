@@ -30,7 +30,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The test plays the instance of both generations. Each event has the tags "a" and "b". */
+/**
+ * Tests how {@link RebuildSwitchover} switches the readers of a view from the old rows to the
+ * rebuilt rows. The test acts as the projection instance for both sets of rows. Each event has the
+ * tags "a" and "b".
+ */
 class RebuildSwitchoverTest {
   private static final String NAME = "v";
   private static final Feed TAG = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");

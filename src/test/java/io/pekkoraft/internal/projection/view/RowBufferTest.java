@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A transaction whose reads see the store at different instants. */
+/**
+ * Tests edge cases of a view transaction: reads that see the event store at different instants, and
+ * a change that the store rejects as too large.
+ */
 class RowBufferTest {
   private static final View<Long> VIEW = View.of("sums", Long.class);
 

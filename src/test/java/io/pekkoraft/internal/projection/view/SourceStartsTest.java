@@ -35,7 +35,11 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The instances of a view begin after entities were removed. The test plays their runs. */
+/**
+ * Tests which removed entities a view ignores when its projection instances start after entities
+ * were removed, and which removals count as a gap (events that the view has missed). The test
+ * itself performs the steps with which an instance starts.
+ */
 class SourceStartsTest {
   private static final String ID = "Cart|1";
   private static final int SLICE = Slices.sliceOf(ID);

@@ -1,6 +1,9 @@
 package io.pekkoraft.internal.projection.view;
 
-/** Repeats the tests with one group, whose leader can look the events up by itself. */
+/**
+ * Repeats the tests of {@link ViewWaitTest} with a single event group. In that case the group's
+ * leader can look up the awaited events itself, so the reader needs no separate request for that.
+ */
 class ViewWaitInOneGroupTest extends ViewWaitTest {
   @Override
   int groups() {

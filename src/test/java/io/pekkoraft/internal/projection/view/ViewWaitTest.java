@@ -44,7 +44,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A reader waits for a view whose instances the test plays, on the writers of four groups. */
+/**
+ * Tests how a reader waits until a view has processed certain events. The test acts as the
+ * projection instances that fill the view, and the requests are handled by the production writers
+ * of four in-memory event groups.
+ */
 class ViewWaitTest implements TestClient {
   private static final String VIEW = "v";
   private static final String ORDER = "Order|1";

@@ -13,7 +13,11 @@ import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A decision to promote is void once the former cluster has been opened again. */
+/**
+ * Tests that a decision to promote a standby becomes void once the former cluster has been reopened
+ * for writes. A standby is a copy of the data that follows the cluster's archive, and a promotion
+ * turns the standby into a new cluster.
+ */
 @Slow
 class AbandonedPromotionTest extends StandbyFixture {
 

@@ -26,8 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Two archivers at once, with many writes in each millisecond, large writes, elections, skewed
- * clocks, lost backlogs and a failing object store. {@link ArchiveSimulation} has the slow faults.
+ * Tests restores from an archive (the continuous backup) that was written under random faults. Two
+ * archivers run at the same time, with many writes per millisecond, large writes, elections, skewed
+ * clocks, a failing object store, and lost backlogs of writes that were not archived yet. {@link
+ * ArchiveSimulation} covers the faults that last longer.
  */
 @FullTier
 public class ArchiveChaosTest {

@@ -7,7 +7,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** A cluster in the model, with one entity whose events count what a restore has. */
+/**
+ * The base class for tests of the archive (the continuous backup). It provides a {@link
+ * ModelCluster} that archives to an in-memory object store, and an entity to which each {@link
+ * #write} adds one event. The number of restored events therefore shows how many writes a restore
+ * contains.
+ */
 abstract class ArchiveFixture {
   static final String ID = "A|1";
 

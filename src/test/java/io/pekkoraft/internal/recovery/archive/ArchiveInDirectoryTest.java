@@ -50,7 +50,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Real nodes with a directory as their archive. The package of the archive tests its rules. */
+/**
+ * Tests the archive (the continuous backup) on real nodes that use a directory as the archive
+ * location. Other tests in this package cover the rules of the archive in detail.
+ */
 @Slow
 class ArchiveInDirectoryTest {
   private static final String ID = "Note|1";

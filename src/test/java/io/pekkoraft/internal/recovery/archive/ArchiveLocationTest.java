@@ -17,7 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The status is what a restore would find, whatever happens to the location. */
+/**
+ * Tests that the status of the archive matches what a restore would find, whatever happens to the
+ * archive location. For example, its mount may disappear, or the location may be emptied or
+ * reverted to an earlier state.
+ */
 @Slow
 class ArchiveLocationTest extends ArchiveFixture {
   ArchiveLocationTest() {

@@ -61,7 +61,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes in one JVM archive to a real S3 server. */
+/**
+ * Tests archiving and restoring end to end, with three nodes in one JVM that archive to a real S3
+ * server.
+ */
 @FullTier
 @FourEventLoops
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the archive uploads, downloads and deletes over days, with the settings of reference.conf.
+ * Tests what the archive (the continuous backup) uploads, downloads and deletes over days of
+ * virtual time, with the default settings from {@code reference.conf}.
  */
 @Slow
 class ArchiveScheduleTest extends ArchiveFixture {

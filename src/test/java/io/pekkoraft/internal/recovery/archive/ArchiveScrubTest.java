@@ -11,7 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Objects are damaged after they were read back. */
+/**
+ * Tests how the archive finds and handles objects that become corrupt after they were uploaded and
+ * successfully read back. The scrub is the background check that reads the stored objects again to
+ * find such damage.
+ */
 @Slow
 class ArchiveScrubTest extends ArchiveFixture {
   private static final Duration PASS = ModelCluster.SETTINGS.scrubInterval().plusMinutes(10);

@@ -26,12 +26,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Runs the archive through episodes of faults, and judges it by true time. In each episode clocks
- * jump, the object store fails in several ways, and archivers crash or are deposed; then it is
- * calm.
+ * Runs the archive (the continuous backup) through episodes of random faults, and checks its
+ * restores against the simulation's true time rather than the clocks of the nodes. In each episode,
+ * clocks jump, the object store fails in several ways, and archivers crash or are deposed. A period
+ * without faults follows each episode.
  *
- * <p>A jump of most clocks ends within the settling time, and while it lasts the nodes do not all
- * restart. No evidence would tell that from a correction.
+ * <p>If a majority of the clocks jumps, the jump is undone before the nodes would accept the new
+ * time, and the nodes do not all restart in the meantime. Without these restrictions, the nodes
+ * could not distinguish the jump from a correction of their clocks.
  */
 public final class ArchiveSimulation {
   private static final Duration FAULTS = Duration.ofMinutes(13);

@@ -13,8 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. Odd seeds
- * begin with one group, and even ones with three.
+ * Runs {@link ArchiveSimulation} with several seeds; use {@code -Dsim.seeds=N} to run more. Every
+ * third seed simulates one node, and the other seeds simulate three nodes. Odd seeds use one event
+ * group, and even seeds use three.
  */
 @Tag("simulated")
 @FullTier

@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** One JVM, which no other clock can outvote. */
+/**
+ * Tests how the archive handles a wall clock that is wrong or jumps. The cluster has a single node,
+ * so there are no other clocks that could overrule the wrong clock.
+ */
 @Slow
 class ArchiveTimeTest extends ArchiveFixture {
   private static final List<Duration> JUMPS =

@@ -17,7 +17,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Which snapshots of the machine groups a restore takes from the archive, and when they expire. */
+/**
+ * Tests which snapshots of the machine groups (Raft groups that run an application's state machine)
+ * a restore takes from the archive, and when these snapshots expire. In the test names, a "set"
+ * consists of the snapshots that were archived together.
+ */
 class ArchivedMachinesTest extends ArchiveFixture {
   private static final List<String> BOTH = List.of("jobs", "locks");
 

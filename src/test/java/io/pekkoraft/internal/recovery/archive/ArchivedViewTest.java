@@ -44,8 +44,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Restores a view from the archive at each write. The test takes the part of the projection, whose
- * view counts events by their sequence numbers, with an index on the count.
+ * Tests that a view that is restored from the archive is consistent with the restored events, by
+ * restoring to the offset of each write and to several instants. The test acts as the projection.
+ * Its view counts the events by their sequence numbers, and has an index on the count.
  */
 @Slow
 class ArchivedViewTest {

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Requests reach the archiver between its steps, also in the middle of a round. */
+/**
+ * Tests how the archiver handles requests, such as a request to catch up with the latest writes.
+ * The requests arrive between the archiver's steps, which can be in the middle of an upload round.
+ */
 class ArchiverRequestsTest extends ArchiveFixture {
   ArchiverRequestsTest() {
     super(3);

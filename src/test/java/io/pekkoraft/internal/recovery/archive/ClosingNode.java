@@ -6,7 +6,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/** The part of a node that closes it for writes, with a mark that outlasts restarts. */
+/**
+ * A test model of the part of a node that closes the node for writes, so that a standby can take
+ * over. It runs the production {@link DurableWriteGate}, and keeps the gate's stored state in a
+ * field that survives simulated restarts.
+ */
 final class ClosingNode {
   DurableWriteGate.Mark disk = DurableWriteGate.Mark.NONE;
   private Optional<ArchivedStops> stops;

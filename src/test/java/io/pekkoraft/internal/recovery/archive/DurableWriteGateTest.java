@@ -18,7 +18,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A cluster and its promoted standby never both accept writes after a final segment. */
+/**
+ * Tests that a cluster and its promoted standby never both accept writes once a final segment has
+ * been declared. The final segment is the archive segment up to which the archive contains every
+ * acknowledged write of a cluster that was closed for writes.
+ */
 class DurableWriteGateTest {
   private static final PeerId CLOSED = PeerId.of("s1");
   private static final PeerId ABSENT = PeerId.of("s3");

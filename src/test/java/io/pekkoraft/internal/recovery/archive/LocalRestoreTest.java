@@ -30,7 +30,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Restores into several directories in one process, which is killed between its steps. */
+/**
+ * Tests a restore that fills several data directories from one process. The tests simulate killing
+ * the process between the steps of the restore, and check when the restore can be resumed.
+ */
 class LocalRestoreTest extends StandbyFixture {
   private final SimulatedFiles files = new SimulatedFiles();
   private Supplier<RestoreSource> source = () -> new ArchiveTail(archive);

@@ -17,7 +17,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** An object store with the habits of real servers, and a hook before and after each access. */
+/**
+ * An in-memory object store that can imitate the faults of real servers, such as incomplete
+ * listings and uploads that take effect late. It runs a hook before and after each access, with
+ * which a test can inject failures or concurrent actions.
+ */
 public final class MemoryStore implements ObjectStore {
   /** Replace it to let a mount vanish or return. */
   public SortedMap<String, byte[]> objects = new TreeMap<>();

@@ -53,8 +53,10 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Nodes with the real clock, archiver and background tasks, and groups with real writers, on one
- * thread and in virtual time. Raft is left out: the test says what commits, and which node leads.
+ * A model of a cluster for tests of the archive, which runs on one thread and in virtual time. Its
+ * nodes run the production clock, archiver and background tasks, and its event groups run the
+ * production writers. The model has no Raft: the test decides which proposals commit and which node
+ * leads.
  */
 final class ModelCluster {
   static final int GROUPS = 3;

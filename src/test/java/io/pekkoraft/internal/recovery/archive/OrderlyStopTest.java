@@ -24,7 +24,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes with entities and a machine group. Only a stop archives the machine again. */
+/**
+ * Tests what the archive contains after all nodes are shut down, and after the cluster is closed
+ * for writes with {@code ctl close}. Three real nodes run entities and a machine group (a Raft
+ * group with an application's state machine). The interval for archiving the machine group is so
+ * long that only a shutdown or {@code ctl close} archives it again.
+ */
 @FullTier
 class OrderlyStopTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");

@@ -30,7 +30,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When a standby is promoted, at which cut, and which directories found the new cluster. */
+/**
+ * Tests the promotion of a standby, which turns a copy of the data that follows the archive into a
+ * new cluster. The tests cover when a promotion is allowed, up to which point of the archive it
+ * includes the writes, and which data directories bootstrap the new cluster.
+ */
 @Slow
 class PromotionTest extends StandbyFixture {
 

@@ -16,7 +16,10 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.setup.Setup;
 
-/** The location to which simulated nodes write their archive, with its faults. */
+/**
+ * The in-memory archive location to which simulated nodes write. A simulation can inject faults
+ * into the location, and can restore from it.
+ */
 public final class SimulatedArchive {
   /** So small that a round after an outage needs several pages and segments. */
   private static final int SEGMENT_BYTES = 16 << 10;

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes of a standby that follow a cluster in the model, on one thread and in virtual time. Their
- * databases are on simulated disks.
+ * The base class for tests of a standby, which is a copy of a cluster's data that follows the
+ * cluster's archive. It provides standby nodes that follow the archive of a {@link ModelCluster},
+ * on one thread and in virtual time. The databases of these nodes are on simulated disks.
  */
 abstract class StandbyFixture extends ArchiveFixture {
   static final Duration MINUTE = Duration.ofSeconds(61);

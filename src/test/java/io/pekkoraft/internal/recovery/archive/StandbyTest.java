@@ -22,7 +22,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a standby keeps up with an archive that has faults, on a disk that has faults. */
+/**
+ * Tests how a standby (a copy of a cluster's data that follows the cluster's archive) stays up to
+ * date despite faults of the archive and of its own disks.
+ */
 @Slow
 class StandbyTest extends StandbyFixture {
 

@@ -17,7 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When three nodes are closed, which segment becomes final, and what a shutdown does instead. */
+/**
+ * Tests how {@link StopAttempt} closes three nodes for writes so that a standby can take over, and
+ * which archive segment it then declares final (complete with all acknowledged writes). Also tests
+ * that a shutdown of all nodes archives the last writes without closing the nodes.
+ */
 class StopAttemptTest {
   private static final PeerId S1 = PeerId.of("s1");
   private static final PeerId S2 = PeerId.of("s2");

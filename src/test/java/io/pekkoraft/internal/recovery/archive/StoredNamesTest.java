@@ -9,8 +9,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * A reader takes a missing number for 0, and a missing {@code Optional} for empty. So a renamed
- * record component could lose its stored value without an error. These samples have each field.
+ * Tests that the field names in the archive's catalog and in a node's record of the archive do not
+ * change. The JSON reader treats a missing number as 0 and a missing {@code Optional} as empty, so
+ * a renamed record component could lose its stored value without an error. The samples in this test
+ * therefore contain every field.
  */
 class StoredNamesTest {
   private static final String CATALOG =

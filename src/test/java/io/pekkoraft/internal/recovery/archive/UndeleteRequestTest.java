@@ -18,7 +18,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** An entity with four events is deleted and put back, while the view "v" reads its tag. */
+/**
+ * Tests when undeleting an entity requires {@code --force} because a projection would miss some of
+ * the entity's events. In each test, an entity with four events is deleted and then undeleted,
+ * while the view "v" reads the tag of these events.
+ */
 class UndeleteRequestTest {
   private static final String ID = "Cart|1";
 

@@ -14,8 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 
 /**
- * The model's nodes on a real SeaweedFS. Its listing of a versioned bucket ends early after 1 002
- * deleted objects, and keeps objects from before the versioning.
+ * Tests the expiry of archive segments in a versioned S3 bucket, with a {@link ModelCluster} that
+ * archives to a real SeaweedFS server. SeaweedFS truncates the listing of a versioned bucket after
+ * 1,002 deleted objects, and keeps objects from before versioning was enabled.
  */
 @LongRun
 class VersionedBucketTest {

@@ -56,7 +56,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backs up one application with persistent actors and a plain group, as the guide does. */
+/**
+ * Tests backup and restore as the user guide describes them, on one application with persistent
+ * actors and a plain group (a Raft group whose peers the application spawns itself).
+ */
 @FullTier
 class BackupAndRestoreTest {
   private static final String TOKEN = "a-token-for-this-test";

@@ -45,7 +45,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of a cluster of three nodes. The later tests use the backups of the first. */
+/**
+ * Tests backups of a cluster of three nodes while clients are writing. The tests run in a fixed
+ * order, because the later tests rely on the backups that the first test takes.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @FullTier

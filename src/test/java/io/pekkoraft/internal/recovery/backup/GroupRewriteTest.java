@@ -33,8 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Rewrites a backup of three groups, and the changes after it. {@code RegroupingTest} shows that
- * the keys which it must end with are right.
+ * Tests how {@link GroupRewrite} rewrites a backup of three event groups, and the changes that
+ * follow the backup, into the groups of a new cluster. {@code RegroupingTest} verifies that the
+ * keys which this test expects are correct.
  */
 class GroupRewriteTest {
   private static final int OLD_COUNT = 3;

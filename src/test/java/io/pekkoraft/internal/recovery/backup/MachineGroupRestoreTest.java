@@ -50,7 +50,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups and archives of machine groups and plain groups, in one JVM. */
+/**
+ * Tests, in a single JVM, how Raft groups that run an application's state machine are restored from
+ * backups and archives. The tests cover both machine groups, which the library places on nodes, and
+ * plain groups, whose peers the application spawns itself.
+ */
 @Slow
 class MachineGroupRestoreTest {
   @TempDir private Path directory;

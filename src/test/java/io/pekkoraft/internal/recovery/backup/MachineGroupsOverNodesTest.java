@@ -29,7 +29,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a machine group when all or most nodes of its cluster are lost. */
+/**
+ * Tests how a machine group (a Raft group that runs an application's state machine on cluster
+ * nodes) is restored or recovered after all or most nodes of its cluster are lost.
+ */
 @FullTier
 class MachineGroupsOverNodesTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");

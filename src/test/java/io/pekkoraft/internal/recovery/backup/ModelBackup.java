@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** A backup of event groups whose keys a test provides, in the files of simulated databases. */
+/**
+ * A backup that is built from keys and batches that a test provides for each event group. The keys
+ * are stored in the files of simulated databases, so no running node is needed.
+ */
 public final class ModelBackup implements BackupContent {
 
   private final List<BackupManifest.EventGroup> groups = new ArrayList<>();

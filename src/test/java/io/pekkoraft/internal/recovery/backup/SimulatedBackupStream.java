@@ -8,9 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Stands in for {@link BackupStream} on a simulated node. That class blocks its reader in real
- * time, which would stop the simulation. This one collects the same frames from the production
- * {@link BackupSource} without blocking, and fails where the real stream would begin again.
+ * Replaces {@link BackupStream} on a simulated node. {@code BackupStream} blocks its reader in real
+ * time, which would stall the simulation. This class collects the same frames from the production
+ * {@link BackupSource} without blocking, and fails in the cases in which the real stream would
+ * start over.
  */
 public final class SimulatedBackupStream {
   private final BackupSource source;

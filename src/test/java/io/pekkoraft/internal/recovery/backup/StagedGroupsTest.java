@@ -27,7 +27,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Restores a backup whose checkpoint has the keys a and b. Its later batches add z and delete a.
+ * Tests how {@link StagedGroups} restores the databases of an event group from a backup, and how it
+ * detects a corrupt backup. The backup's checkpoint contains the keys a and b, and the batches
+ * after the checkpoint add z and delete a.
  */
 class StagedGroupsTest {
 

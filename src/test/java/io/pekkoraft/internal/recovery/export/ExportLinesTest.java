@@ -44,7 +44,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What an export has of a group. */
+/**
+ * Tests which lines an export (a JSON Lines file with the data of the event store) contains for an
+ * event group, and the format of these lines.
+ */
 class ExportLinesTest {
   private static final Selection ALL = new Selection(empty(), empty(), empty(), empty());
 

@@ -20,7 +20,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What the requests look like. The tests of the archive use a real server. */
+/**
+ * Tests the HTTP requests that {@link S3Store} sends, against a stub server. The tests of the
+ * archive use a real S3 server.
+ */
 class S3StoreTest {
   private final List<Boolean> checksums = new CopyOnWriteArrayList<>();
 

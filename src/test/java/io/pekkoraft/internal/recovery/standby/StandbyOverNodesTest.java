@@ -62,8 +62,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The commands of a standby, between two real clusters. One node of the standby is a process of its
- * own. {@code StandbyTest} has the faults of the archive.
+ * Tests the commands with which a standby follows the archive of one real cluster and is then
+ * promoted to a second real cluster. One node of the standby runs as a separate process. {@code
+ * StandbyTest} covers the faults of the archive.
  */
 @FullTier
 @FourEventLoops

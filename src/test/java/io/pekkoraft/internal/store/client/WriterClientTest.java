@@ -74,7 +74,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The client, the format of its lists and the server's reply, over a scripted network. */
+/**
+ * Tests {@link WriterClient}, which sends requests to the writer on an event group's leader,
+ * together with the network format of its request lists and the server's replies. The test acts as
+ * the network, so it can delay or lose messages.
+ */
 class WriterClientTest implements EventTransport, PeerTransport {
   private static final List<PeerId> PEERS = List.copyOf(PeerId.setOf("p1", "p2", "p3"));
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

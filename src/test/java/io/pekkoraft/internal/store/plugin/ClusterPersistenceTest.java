@@ -54,7 +54,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The plugins in a cluster, under load. */
+/**
+ * Tests the persistence plugins in a cluster under load, while replicas move and nodes leave, are
+ * killed or are evicted.
+ */
 @FourEventLoops
 @FullTier
 class ClusterPersistenceTest {

@@ -27,7 +27,10 @@ import org.apache.pekko.persistence.SaveSnapshotFailure;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
-/** Checks that the event store refuses a node that keeps running after its eviction. */
+/**
+ * Provides assertions that the event store rejects the requests of a node that keeps running after
+ * its eviction (the decision that the node must leave the cluster).
+ */
 public final class EvictedNode {
   private EvictedNode() {}
 

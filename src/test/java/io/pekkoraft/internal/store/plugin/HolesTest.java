@@ -36,7 +36,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Running actors whose events have gone, and the gaps that Pekko allows. */
+/**
+ * Tests how the journal handles holes in an entity's sequence numbers. A running actor whose last
+ * events have disappeared from the store must not change anything until it has recovered. The holes
+ * that Pekko allows, for example after a rejected event, must not stop an actor from writing.
+ */
 @Slow
 class HolesTest {
   @AutoClose private static PersistenceSystems systems;

@@ -42,9 +42,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the same operations against the replicated plugins and pekko-persistence-jdbc on PostgreSQL.
- * docs/journal/guarantees.md lists the differences. Longer: {@code -Ddifferential.steps=5000
- * -Dsim.seed=2}.
+ * Runs the same operations against the replicated plugins and against pekko-persistence-jdbc on
+ * PostgreSQL, and compares the results. docs/journal/guarantees.md lists the known differences. For
+ * a longer run with another seed, use {@code -Ddifferential.steps=5000 -Dsim.seed=2}.
  */
 @FullTier
 class JdbcDifferentialTest {

@@ -30,8 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The reference use in the quick tier: persistent actors with tagged events on three real nodes.
- * {@code ShopFaultsTest} has the same with processes.
+ * Tests the library's main use case, persistent actors with tagged events on three real nodes,
+ * while the leader's node is killed. This test is part of the quick test tier. {@code
+ * ShopFaultsTest} covers the same case with separate processes.
  */
 class KilledLeaderTest {
   /** Longer than any election on a busy machine, so that no timeout decides the result. */

@@ -53,7 +53,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The modules of Pekko that build on Pekko Persistence. */
+/**
+ * Tests the replicated plugins with the Pekko modules that build on Pekko Persistence, such as
+ * reliable delivery, remembered entities in Cluster Sharding, and Replicated Event Sourcing.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class PekkoModulesTest {

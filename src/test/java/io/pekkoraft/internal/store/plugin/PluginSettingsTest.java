@@ -48,7 +48,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application with two tenants, a slow serializer, and other settings of Pekko. */
+/**
+ * Tests the persistence plugins in an application that has two tenants in separate namespaces, a
+ * slow serializer, and non-default Pekko settings.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PluginSettingsTest {
   private static final String SETTINGS =

@@ -48,7 +48,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** The plugins on a store in memory, which records its requests. */
+/**
+ * Tests that the recovery of an entity reads the snapshot and the first events with a single
+ * request, and never uses prefetched events that are outdated. The plugins run on an in-memory
+ * event store that records the requests it receives.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class RecoveryPrefetchTest implements TestClient {

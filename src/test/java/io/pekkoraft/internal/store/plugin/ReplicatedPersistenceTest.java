@@ -57,7 +57,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The plugins in one JVM, on disk. Pekko's TCK runs in the build {@code tck}. */
+/**
+ * Tests the replicated persistence plugins in a single JVM, with the data on disk. Pekko's TCK runs
+ * separately, in the build in the directory {@code tck}.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class ReplicatedPersistenceTest {

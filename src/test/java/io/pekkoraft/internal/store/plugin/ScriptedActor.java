@@ -24,8 +24,9 @@ import org.apache.pekko.persistence.journal.ReadEventAdapter;
 import org.apache.pekko.persistence.journal.Tagged;
 
 /**
- * A classic persistent actor that recovers, takes one step, reports all that it has seen, and
- * stops.
+ * A classic persistent actor that recovers, performs one step that the test supplies, and then
+ * stops. When it stops, it reports everything that it has seen: the snapshot, the events and the
+ * result of the step.
  */
 public class ScriptedActor extends AbstractPersistentActor {
   /** Reads an event as its words: none, one or several. */

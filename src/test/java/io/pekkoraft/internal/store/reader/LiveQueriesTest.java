@@ -34,7 +34,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What a live query costs for each event, and that the pages in replies to watches are right. */
+/**
+ * Tests how many requests a live query needs for each event, and that the pages of events in the
+ * replies to watches are correct. A watch is the long poll with which a node waits for new writes
+ * in an event group.
+ */
 class LiveQueriesTest {
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
   private static final Feed LOWER_SLICES = new Feed(Kind.EVENTS_BY_TYPE, "A", 0, 511);

@@ -5,7 +5,10 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import java.util.List;
 
-/** Stands in for one run of a peer: it applies batches to a replica, without Raft. */
+/**
+ * Replaces a Raft peer, from one start to its stop, in tests of a replica. It replays a given log
+ * of batches into the replica and then applies further batches, without running Raft.
+ */
 public final class LogReplay implements DiskState.Listener {
   private final ReplicaBinding binding;
   private Fence fence = Fence.INITIAL;

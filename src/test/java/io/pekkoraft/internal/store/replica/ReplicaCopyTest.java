@@ -29,7 +29,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checkpoints and copies on the disks of three nodes, without Raft and without a network. */
+/**
+ * Tests how a replica creates checkpoints and is copied to another node, including power cuts and
+ * corrupt files. The tests work directly on the disks of three nodes, without Raft and without a
+ * network.
+ */
 class ReplicaCopyTest {
   private static final PeerId PEER = PeerId.of("p");
   private static final GroupId GROUP = GroupId.of(7);

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The classes through which a peer, the thread that writes its replica, and readers cooperate. */
+/**
+ * Uses the model checker Lincheck to test the classes through which a peer, the thread that writes
+ * the peer's replica, and the readers of that replica cooperate.
+ */
 @ModelChecked
 class ReplicaQueuesLincheckTest {
   private static BatchQueue.Queued batch() {

@@ -3,7 +3,10 @@ package io.pekkoraft.internal.store.replica;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Looks into RocksDB's cache on a running node, so that a test can tell its growth from a leak. */
+/**
+ * Reads the memory usage of RocksDB's cache on a running node, so that a test can distinguish the
+ * growth of the cache from a memory leak.
+ */
 public final class StoreCache {
   private StoreCache() {}
 

@@ -14,7 +14,11 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Changes the data of a running replica behind its log. All checksums stay valid. */
+/**
+ * Changes the data of a running replica directly, bypassing its Raft log, so that the replica
+ * differs from the other replicas while all checksums remain valid. Also gives tests read access to
+ * the replicas of a stopped node.
+ */
 public final class StoreDamage {
   private StoreDamage() {}
 

@@ -25,7 +25,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-/** Simulated groups on the event store. Every read handle of every replica must match a model. */
+/**
+ * Provides simulation scenarios for Raft groups that keep their data in the replicas of the event
+ * store. The scenarios check that every read handle (a fixed state of a replica's data) of every
+ * replica matches a model of the committed batches.
+ */
 public final class StoreScenarios {
   static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
 

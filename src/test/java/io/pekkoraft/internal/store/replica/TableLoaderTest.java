@@ -20,7 +20,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The groups g0 and g1 have two replicas each. Two keys fill a table. */
+/**
+ * Tests how {@link TableLoader} bulk-loads keys into RocksDB table files during a restore. The
+ * groups g0 and g1 have two replicas each, and a table file is full after two keys.
+ */
 class TableLoaderTest {
   @TempDir Path directory;
   private LocalFiles files;

@@ -21,7 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Scans a model of a database that never removes a tombstone, and counts those that it passes. */
+/**
+ * Tests that {@link EmptyRanges} lets scans skip ranges of deleted keys without missing a live key.
+ * The tests scan a model of a database that never removes a tombstone, and count the tombstones
+ * that the scans step over.
+ */
 @Slow
 class EmptyRangesTest {
   private static final int KEYS = 6_000;

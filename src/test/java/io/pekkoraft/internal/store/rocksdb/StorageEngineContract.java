@@ -19,7 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What the event store relies on. RocksDB and the simulated store must both keep it. */
+/**
+ * Tests the behavior of a storage engine on which the event store relies. Subclasses run these
+ * tests against RocksDB and against the simulated store, which must both pass them.
+ */
 abstract class StorageEngineContract {
   StorageEngine store;
 

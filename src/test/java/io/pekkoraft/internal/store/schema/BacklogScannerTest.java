@@ -23,7 +23,10 @@ import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What a group finds behind the position of a projection. */
+/**
+ * Tests how {@link BacklogScanner} finds a projection's backlog in an event group, that is, the
+ * entries after the offset up to which the projection has processed its source.
+ */
 class BacklogScannerTest {
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
 

@@ -20,7 +20,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Feeds on RocksDB, which keeps deleted keys until a compaction. */
+/**
+ * Tests reading feeds (the ordered entries of a query, such as the events with one tag) from a
+ * RocksDB database with many deleted keys. RocksDB keeps deleted keys until a compaction, so a scan
+ * has to step over them.
+ */
 class DeletedKeysTest {
   private static final long DELETED = 500_000;
 

@@ -33,7 +33,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What projections with different starts get of an entity that is removed as a whole. */
+/**
+ * Tests which events of an entity a projection receives when the whole entity is removed, depending
+ * on whether the projection started before or after the removal.
+ */
 class EntityRemovalTest {
   private static final String ID = "Cart|1";
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");

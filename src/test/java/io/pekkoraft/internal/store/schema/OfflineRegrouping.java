@@ -5,7 +5,10 @@ import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.List;
 
-/** Regroups data in memory by the production rules, without writers. */
+/**
+ * Redistributes the keys of in-memory event groups over a different number of groups. It applies
+ * the production rules of {@link Regrouping} directly to the data, without running writers.
+ */
 public final class OfflineRegrouping {
 
   private OfflineRegrouping() {}

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Saves and loads positions in the store of a node whose own scrub is off. */
+/**
+ * Tests how {@link ScrubPosition} saves and loads the progress of the scrub, the background check
+ * of a node's stored data. The tests use the store of a real node whose own scrub is turned off.
+ */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ScrubPositionTest {

@@ -59,8 +59,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Damages the files of three nodes with the replicated journal. Each test leaves them sound. Node
- * n2 scrubs only when a test asks for it.
+ * Tests that a cluster detects and repairs corrupt data, by damaging the files of three nodes that
+ * run the replicated journal. The tests share the nodes, so each test leaves them healthy. Node n2
+ * runs its scrub (the background check of stored data) only when a test requests it.
  */
 @FullTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -29,7 +29,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The stores of three nodes with the production copy, whose steps and time a test drives. */
+/**
+ * A fixture for tests of copying a replica from one node to another. It provides the stores of
+ * three nodes with the production code for copies. The test drives the steps of a copy and advances
+ * the time.
+ */
 final class CopyRig {
   static final String GROUP = "g";
   static final GroupId ID = GroupId.of(7);

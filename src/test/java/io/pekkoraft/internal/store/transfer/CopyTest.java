@@ -28,7 +28,7 @@ import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The copy of a replica between simulated disks, without Raft. */
+/** Tests how a replica is copied from one node to another, on simulated disks and without Raft. */
 @Slow
 class CopyTest {
   private static final int TABLES = 6;

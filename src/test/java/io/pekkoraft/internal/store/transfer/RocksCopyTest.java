@@ -12,7 +12,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The copy of a replica with RocksDB's real files. {@link CopyTest} has the other cases. */
+/**
+ * Tests how a replica is copied from one node to another with real RocksDB files. {@link CopyTest}
+ * covers the other cases on simulated disks.
+ */
 class RocksCopyTest {
   private static final int TABLE_BYTES = 1200 << 10;
 

@@ -11,7 +11,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Runs the production copy in the simulation of one group, whose processes have no transport. */
+/**
+ * Runs the production code that copies replicas between nodes within the simulation of a single
+ * Raft group. The processes of that simulation have no node transport, so this class carries the
+ * requests and replies between them.
+ */
 public final class SimulatedCopies {
   private final TestNetwork network = new TestNetwork();
   private final Map<PeerId, PeerProcess> processes = new TreeMap<>();

@@ -18,7 +18,11 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.Address;
 
-/** Connects checkpoint services. It encodes their messages, counts them, and can change replies. */
+/**
+ * Connects the {@link CheckpointService}s of the nodes in a test, which exchange the files for
+ * copies of replicas. The network serializes their messages, counts the transferred bytes and
+ * checkpoints, and lets a test modify replies.
+ */
 public final class TestNetwork {
   private final Map<String, Function<byte[], CompletionStage<?>>> handlers = new HashMap<>();
   private final Set<String> checkpoints = new HashSet<>();

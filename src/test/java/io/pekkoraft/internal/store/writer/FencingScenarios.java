@@ -63,10 +63,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The production client, writer and store under random faults, while incarnations are evicted and
- * keep writing. Each incarnation writes to a persistence id of its own, so that a key shows who has
- * changed it. Evictions are random, and each process learns of them late, or forgets them in a
- * crash.
+ * Simulates the production client, writer and event store under random faults, to check that the
+ * store rejects the writes of evicted incarnations that keep writing. An incarnation is one run of
+ * a node, and an eviction is the decision that it must leave the cluster. Each incarnation writes
+ * to its own persistence id, so a changed key shows which incarnation changed it. Evictions occur
+ * at random, and each process learns of them late, or forgets them in a crash.
  */
 public final class FencingScenarios {
   private static final Duration LENGTH = Duration.ofMinutes(2);

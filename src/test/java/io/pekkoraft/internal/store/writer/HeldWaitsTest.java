@@ -24,7 +24,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The instance of a view has committed two of the five events of an entity. */
+/**
+ * Tests how the writer of an event group holds the requests of readers that wait for a view, and
+ * when it answers them. At the start of each test, an entity has five events, and the view's
+ * projection instance has committed the first two.
+ */
 class HeldWaitsTest {
   private static final Duration HOLD = Duration.ofSeconds(10);
   private static final Register START =

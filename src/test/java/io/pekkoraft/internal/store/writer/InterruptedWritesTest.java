@@ -28,7 +28,11 @@ import org.apache.pekko.Done;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A backup or a copy has the data after some batch, so these tests cover them too. */
+/**
+ * Tests that a write that spans several batches is atomic, even if an election interrupts it after
+ * any of its batches. A backup or a copy of a replica also contains the data as of some batch, so
+ * the test covers backups and copies too.
+ */
 class InterruptedWritesTest {
   private static final String ID = "A|1";
   private static final List<Feed> FEEDS =

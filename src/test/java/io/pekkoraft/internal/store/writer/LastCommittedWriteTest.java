@@ -10,7 +10,11 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The batches come from a real pipeline, because the rule relies on its limit. */
+/**
+ * Tests how {@link LastCommittedWrite} determines which batches in a peer's log are certainly
+ * committed. The batches come from a real {@link BatchPipeline}, because the rule relies on the
+ * pipeline's limit on batches in flight.
+ */
 class LastCommittedWriteTest {
   private static final Mutations STEP = Mutations.builder().put(new byte[1], new byte[600]).build();
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Real writers on a {@link ScriptedGroup}, for the tests of what reads their batches. */
+/**
+ * Runs production writers on a {@link ScriptedGroup} and exposes the log of their committed
+ * batches. It is used by the tests of code that reads these batches, such as the archiver.
+ */
 public final class LoggedGroup {
   private final ScriptedGroup group = new ScriptedGroup();
 

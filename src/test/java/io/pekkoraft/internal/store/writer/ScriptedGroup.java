@@ -35,7 +35,11 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/** A group with a fence, whose commits and replies the test controls. */
+/**
+ * An in-memory event group that runs production writers without Raft. The test controls the
+ * elections, the commits and the replies. Like a real group, it has a fence, which rejects the
+ * batches of a writer that has been replaced.
+ */
 final class ScriptedGroup {
   static final int QUEUE_BYTES = 16 << 20;
 

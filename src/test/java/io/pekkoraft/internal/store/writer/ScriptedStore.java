@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The production writers of some groups in memory, on one node. Each commits at once. Thread-safe.
+ * An in-memory event store that runs the production writers of several event groups as if they were
+ * on one node. Each write commits immediately. This class is thread-safe.
  */
 public final class ScriptedStore implements TestClient {
   private final List<ScriptedGroup> groups;

@@ -27,7 +27,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a writer answers a watch that names the feeds of live queries. */
+/**
+ * Tests how the writer of an event group answers a watch (a long poll for new writes) that names
+ * the feeds of live queries. A feed is the sequence of entries that one query reads, such as the
+ * events with one tag.
+ */
 class SubscriptionsTest {
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
   private static final Feed LOWER_SLICES = new Feed(Kind.EVENTS_BY_TYPE, "A", 0, 511);

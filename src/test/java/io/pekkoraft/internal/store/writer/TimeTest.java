@@ -26,7 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The offsets, stamps and time marks of a writer whose clock is wrong. */
+/**
+ * Tests the offsets and times that the writer of an event group records when its wall clock is
+ * wrong. The times are recorded in write markers, which end each write in a batch, and in time
+ * marks, which searches by time use to find offsets.
+ */
 class TimeTest {
   private static final Duration YEAR = Duration.ofDays(365);
 

@@ -30,7 +30,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The rules of the copy from Cassandra, without a server. "A2" is event 2, written by A. */
+/**
+ * Tests the rules by which a migration from Cassandra reconstructs an entity's history, without a
+ * Cassandra server. In the test data, "A2" means the event with sequence number 2 that was written
+ * by writer A.
+ */
 class CassandraHistoryTest {
   @TempDir private Path directory;
 

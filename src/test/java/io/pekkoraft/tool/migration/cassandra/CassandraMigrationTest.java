@@ -72,8 +72,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The command {@code migrate from-cassandra}, from the real plugin on a real server. For more
- * histories, set {@code -Dmigration.seeds} and {@code -Dmigration.steps}.
+ * Tests the command {@code migrate from-cassandra} with data that the real persistence plugin has
+ * written to a real Cassandra server. To test more or longer random histories, set {@code
+ * -Dmigration.seeds} and {@code -Dmigration.steps}.
  */
 @FullTier
 class CassandraMigrationTest {

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the reader of an export accepts, without a store. */
+/**
+ * Tests which export files the reader of {@code migrate from-export} accepts, and how it treats
+ * edited files. The tests run without an event store.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ExportFileTest {
   private static final long TIME = Offsets.at(TestEvents.START_MICROS);

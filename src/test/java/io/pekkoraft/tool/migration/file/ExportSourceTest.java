@@ -94,7 +94,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Imports the export of a store with random data, three groups, and offsets an hour ahead. */
+/**
+ * Tests importing an export file into a new store. The exported store has random data, three event
+ * groups, and offsets that are an hour ahead of the clock.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @FullTier
 class ExportSourceTest {

@@ -46,8 +46,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Copies rows of real PostgreSQL, each case into its own namespace, and from there into the schema
- * "back".
+ * Tests migration in both directions with a real PostgreSQL server. Each test copies rows from
+ * PostgreSQL into its own namespace of the event store, and the round-trip tests then copy the data
+ * into the PostgreSQL schema "back".
  */
 @FullTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -75,7 +75,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command {@code migrate}, between applications on real PostgreSQL and on real nodes. */
+/**
+ * Tests the command {@code migrate} end to end, by moving an application's data between a real
+ * PostgreSQL server and real Pekko Raft nodes in both directions.
+ */
 @FullTier
 class JdbcMigrationTest {
   private static final String PROJECTION =

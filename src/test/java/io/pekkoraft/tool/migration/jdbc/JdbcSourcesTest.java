@@ -49,7 +49,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Copies what the real plugins of Pekko and Akka have written to real servers, in both schemas. */
+/**
+ * Tests migration from data that the real JDBC plugins of Pekko and Akka have written to real
+ * database servers, in both the current and the legacy table schema.
+ */
 @FullTier
 class JdbcSourcesTest {
   /** Has the jars of {@code mvn dependency:copy@jdbc-sources}. */

@@ -1,6 +1,9 @@
 package io.pekkoraft.tool.migration.jdbc;
 
-/** Tells the tests of other sources what a later {@link CopyToJdbc} does with their offsets. */
+/**
+ * Lets the tests of other migration sources check whether a later migration to JDBC ({@link
+ * CopyToJdbc}) would keep an imported offset or renumber it.
+ */
 public final class WayBack {
   private WayBack() {}
 

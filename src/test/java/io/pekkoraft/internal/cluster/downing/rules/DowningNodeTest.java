@@ -21,7 +21,13 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** One node, which is the only voter, and knows that the process of a member has ended. */
+/**
+ * Tests when a {@link DowningNode} downs another member, and how often it renews its member lease
+ * (its time-limited right to stay in the cluster). The test class acts as the node's environment
+ * and controls its clock. The node under test is the only voter of the placement group, which
+ * grants the leases, and it has been informed that the process of the member {@code ENDED} has
+ * exited.
+ */
 class DowningNodeTest implements DowningEnvironment {
   private static final NodeIncarnation SELF = new NodeIncarnation("n1", 1);
   private static final NodeIncarnation OTHER = new NodeIncarnation("n2", 2);

@@ -24,7 +24,11 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The cases that random faults rarely reach. Member 1 runs on data directory 1, and so on. */
+/**
+ * Tests the rules for member leases (a node's time-limited right to stay in the cluster) and for
+ * evicting members, in cases that the tests with random faults rarely reach. Member 1 runs on data
+ * directory 1, and so on.
+ */
 class LeaseRulesTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final DowningSettings SETTINGS =

@@ -27,8 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Nodes 1 to 3 are the voters, and have restarted. The table records node 4, which has no data
- * directory, as a member.
+ * Tests when {@link ClusterFounder} lets a node form a new Pekko Cluster after a restart, and how
+ * long the node first waits for the leases of the former members to expire. Nodes 1 to 3 are the
+ * voters of the placement group, and have restarted. The placement table records node 4, which has
+ * no data directory, as a member of the cluster.
  */
 class ClusterFounderTest {
   private static final NodeIncarnation SURVIVOR = incarnation(4);

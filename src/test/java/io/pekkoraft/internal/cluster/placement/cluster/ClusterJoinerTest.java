@@ -19,7 +19,11 @@ import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Nodes 1 to 3 are the seed nodes, and hold the replicas. */
+/**
+ * Tests when {@link ClusterJoiner} makes a node join an existing Pekko Cluster or form a new
+ * cluster. A {@link RecordingCluster} replaces Pekko Cluster. Nodes 1 to 3 are the seed nodes, and
+ * hold the replicas.
+ */
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =

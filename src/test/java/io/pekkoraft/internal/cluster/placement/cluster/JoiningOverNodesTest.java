@@ -20,7 +20,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests restarts with the real Pekko Cluster, of which the simulator has only a model. */
+/**
+ * Tests how restarted nodes join or form a cluster. These tests use the real Pekko Cluster, because
+ * the simulator has only a model of it.
+ */
 @FullTier
 class JoiningOverNodesTest {
   private static final List<String> SEEDS = List.of("n1", "n2", "n3");

@@ -16,7 +16,11 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The table has the data directories of nodes 1 to 3. */
+/**
+ * Tests how {@link NodeRoster} lists nodes for the cluster status, including nodes that are down or
+ * have been evicted from the cluster. The placement table initially contains the data directories
+ * of nodes 1 to 3.
+ */
 class NodeRosterTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final NodeRoster roster = new NodeRoster(cluster);

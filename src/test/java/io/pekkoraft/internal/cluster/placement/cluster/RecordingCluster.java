@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
-/** Records what a node asks of Pekko Cluster. Nodes 1 to 3 are the seed nodes. */
+/**
+ * A stub for Pekko Cluster that records a node's requests to join and to shut down. Nodes 1 to 3
+ * are the seed nodes.
+ */
 final class RecordingCluster implements PekkoCluster {
   final List<List<Address>> joins = new ArrayList<>();
   List<Address> unreachable = List.of();

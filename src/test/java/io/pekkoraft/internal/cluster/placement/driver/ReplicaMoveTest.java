@@ -23,7 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The steps of moves in a group of s1, s2 and s3, which s1 leads. */
+/**
+ * Tests which step {@link ReplicaMove} chooses next while a replica is being moved to another node.
+ * The group initially consists of the peers s1, s2 and s3, and s1 is the leader.
+ */
 class ReplicaMoveTest {
   private static final Step WAIT = new Report(StepResult.WAIT);
   private static final Configuration THREE = Configuration.of(PeerId.setOf("s1", "s2", "s3"));

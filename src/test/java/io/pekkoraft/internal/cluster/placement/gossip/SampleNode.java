@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Builds reports for tests. By default node 1 has opened data directory 1 of a table with three
- * directories, and is in no Pekko Cluster.
+ * Builds sample {@link NodeReport}s, which nodes send to each other to describe their state. By
+ * default, node N has opened data directory N, has a placement table with three data directories,
+ * and is not a member of a Pekko Cluster.
  */
 public final class SampleNode {
   private final int number;

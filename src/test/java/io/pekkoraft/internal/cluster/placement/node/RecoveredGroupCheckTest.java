@@ -12,7 +12,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The target of a move has a journal that does not belong to the current group, with the id 8. */
+/**
+ * Tests when {@link RecoveredGroupCheck} may erase a peer's data without waiting for the group to
+ * have a leader. A loss-of-quorum recovery has given the group the new id 8. The peer is the target
+ * of a replica move, and its journal does not belong to the group with that id.
+ */
 class RecoveredGroupCheckTest {
   private static final RecoveryGeneration ONLY_ON_FOUNDER = new RecoveryGeneration(8, 1);
   private static final RecoveryGeneration REPLICATED = new RecoveryGeneration(8, 0);

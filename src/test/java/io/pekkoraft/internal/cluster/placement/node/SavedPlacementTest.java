@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The data directory under test has the number 1. At first it has the only replicas of two groups.
+ * Tests how {@link SavedPlacement} keeps track of the peers that were moved away from a data
+ * directory and whose data must still be deleted. The data directory under test has the number 1,
+ * and initially holds the only replicas of two groups.
  */
 class SavedPlacementTest {
   private static final RemovedPeer FIRST_PEER = new RemovedPeer("events-0", 1);

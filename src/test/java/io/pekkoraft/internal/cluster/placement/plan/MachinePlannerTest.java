@@ -18,7 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The machine group m in a cluster of four data directories, which keeps three replicas. */
+/**
+ * Tests the placement decisions for machine groups, which run an application's state machine on
+ * nodes that the library chooses. The tests use the machine group "m" in a cluster with four data
+ * directories and three replicas per group. A "host" is a data directory whose node can run the
+ * group's state machine.
+ */
 class MachinePlannerTest {
   private static final PlacementRules RULES = new PlacementRules(Duration.ofMinutes(5), 1);
   private static final PlacementTable EMPTY =

@@ -23,7 +23,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The group g has its replicas on the data directories 1, 2 and 3 of five. */
+/**
+ * Tests the planning of a loss-of-quorum recovery, in which a group that has lost the majority of
+ * its replicas continues from one surviving replica. The cluster has five data directories, and the
+ * group "g" has its replicas on directories 1, 2 and 3.
+ */
 class QuorumRecoveryTest {
   private static final PlacementTable TABLE =
       SamplePlacement.tableWithDataDirs(5).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));

@@ -13,7 +13,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Plans for another number of replicas, on five data directories in three zones. */
+/**
+ * Tests the replica moves that are planned when the number of replicas per group changes. The
+ * cluster has five data directories in three zones.
+ */
 class ReplicaCountTest {
   private static final Set<Integer> ALL = Set.of(1, 2, 3, 4, 5);
 

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Machines whose clocks a test controls, and the true time. */
+/**
+ * Simulates the clocks of several machines, for tests of {@link ClusterClock}. The test advances
+ * the true time, and controls how far each machine's wall clock deviates from it.
+ */
 public final class TestClocks {
   public final List<Machine> machines = new ArrayList<>();
   private long trueMicros = EpochMicros.of(Instant.parse("2027-01-01T00:00:00Z"));

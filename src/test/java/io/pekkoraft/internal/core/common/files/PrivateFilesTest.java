@@ -19,7 +19,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator has created the directories, and all users may read them. */
+/**
+ * Tests that other users of the operating system cannot read the data of a node, its backups or its
+ * archive. The tests start with directories or files that all users may read, as they might be
+ * after an operator has created or copied them.
+ */
 @Slow
 class PrivateFilesTest {
   @TempDir Path root;

@@ -14,11 +14,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Keeps the settings few and documented. An unknown key stops a node, so a released setting can
+ * Checks that the library has a limited number of settings, and that each setting is documented.
+ * The limit matters because a node does not start with an unknown key, so a released setting can
  * never be removed.
  *
- * <p>A setting is a key under {@code pekko-raft} in {@code reference.conf} or in an include. The
- * map {@code leadership.priorities} is one. The keys of {@link #PLUMBING} do not count.
+ * <p>A setting is a key under {@code pekko-raft} in {@code reference.conf} or in one of the
+ * library's include files. The map {@code leadership.priorities} counts as a single setting, and
+ * the keys that match {@link #PLUMBING} do not count.
  */
 class SettingsInventoryTest {
   private static final Pattern PLUMBING =

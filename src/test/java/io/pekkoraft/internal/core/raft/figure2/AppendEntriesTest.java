@@ -12,7 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer answers AppendEntries. The numbers in the test names are those of Figure 2. */
+/**
+ * Tests how a peer responds to AppendEntries. The numbers in the test names refer to the receiver's
+ * rules in Figure 2 of the Raft paper.
+ */
 class AppendEntriesTest extends ProbedGroup {
   @Test
   @DisplayName("1. a request of an older term is rejected, and the reply contains the newer term")

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The rules of Figure 2 for candidates (§5.2). */
+/** Tests the rules for candidates in Figure 2 of the Raft paper (§5.2). */
 class CandidateRulesTest extends ProbedGroup {
   @Test
   @DisplayName(

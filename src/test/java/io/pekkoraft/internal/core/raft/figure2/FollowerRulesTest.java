@@ -14,7 +14,10 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The rules of Figure 2 for all roles, and for followers. */
+/**
+ * Tests the rules in Figure 2 of the Raft paper that apply to all roles, and the rules for
+ * followers.
+ */
 class FollowerRulesTest extends ProbedGroup {
   private static final Duration LESS_THAN_A_TIMEOUT = Duration.ofMillis(149);
 

@@ -22,7 +22,7 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The rules of Figure 2 for leaders (§5.2, §5.3, §5.4). */
+/** Tests the rules for leaders in Figure 2 of the Raft paper (§5.2, §5.3, §5.4). */
 class LeaderRulesTest extends ProbedGroup {
   record Get() implements Query<String> {}
 

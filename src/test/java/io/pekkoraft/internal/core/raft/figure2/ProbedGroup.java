@@ -30,8 +30,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 
 /**
- * The group in which the rules of Figure 2 are tested: p1 is a real peer, and probes play p2 and
- * p3. These tests use only the public test kit, and the default settings.
+ * The base class for the tests of the rules in Figure 2 of the Raft paper. It provides a group in
+ * which p1 is a real peer, and test probes act as p2 and p3. These tests use only the public test
+ * kit and the default settings.
  */
 abstract class ProbedGroup {
   static final PeerId P1 = PeerId.of("p1");

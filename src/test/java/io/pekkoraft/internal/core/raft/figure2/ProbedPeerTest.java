@@ -20,7 +20,11 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What the kit promises beyond the rules of Figure 2. */
+/**
+ * Tests the features of the test kit's {@link ProbedPeer} itself, such as restarts, a stalled disk
+ * and manual time. The other tests in this package use that class to test the rules in Figure 2 of
+ * the Raft paper.
+ */
 class ProbedPeerTest extends ProbedGroup {
   @Test
   @DisplayName("a restart loses the stalled writes")

@@ -9,7 +9,10 @@ import io.pekkoraft.testkit.Rpc.VoteReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer answers RequestVote. The numbers in the test names are those of Figure 2. */
+/**
+ * Tests how a peer responds to RequestVote. The numbers in the test names refer to the receiver's
+ * rules in Figure 2 of the Raft paper, or to sections of the paper.
+ */
 class RequestVoteTest extends ProbedGroup {
   @Test
   @DisplayName("1. a request of an older term is refused, and the reply contains the newer term")

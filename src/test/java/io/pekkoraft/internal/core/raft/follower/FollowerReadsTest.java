@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a follower answers reads (thesis §6.4). */
+/** Tests how a follower answers reads (thesis §6.4). */
 class FollowerReadsTest {
   private static final ReadConsistency FOLLOWER_READ = ReadConsistency.follower();
 

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** Receiving and installing a snapshot (§7). The leader is p2 in term 2. */
+/** Tests how a follower receives and installs a snapshot (§7). The leader is p2, in term 2. */
 class SnapshotInstallerTest {
   private static final String CONTENT = "a,b,c,d";
   private static final SnapshotMeta META = snapshot(at(term(2), index(5)), CONTENT);

@@ -48,8 +48,9 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a peer with an empty disk founds a group or joins one, and how the peers of an existing group
- * answer it.
+ * Tests how a peer with an empty disk bootstraps a new group or joins an existing group, and how
+ * the peers of an existing group respond to it. A "founder" in the test names is a founding member,
+ * that is, one of the peers with which a new group starts.
  */
 class GroupFormationTest {
   private static final Configuration THREE_FOUNDERS = Configuration.of(List.of(P1, P2, P3));

@@ -24,7 +24,11 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A peer that is configured with the founders p1 to p3 receives messages of another group. */
+/**
+ * Tests how a peer reacts to messages from a group with a different group id. The peer is
+ * configured with the founding members p1 to p3, but in most tests it belongs to a group that it
+ * once bootstrapped alone.
+ */
 class OtherGroupDetectorTest {
   private static final GroupId OTHER = GroupId.of(7);
   private static final PeerEnvelope FROM_OTHER_LEADER =

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** Membership changes (§6, thesis §4). */
+/** Tests how a leader changes the membership of its group (§6, thesis §4). */
 class ChangeMembershipTest {
   private static final Configuration FOUNDERS = Configuration.of(List.of(P1, P2, P3));
   private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);

@@ -25,7 +25,11 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A follower catches up from the journal of a {@link LeaderWithSnapshot}. */
+/**
+ * Tests how a follower catches up on entries that the leader no longer has in memory, but still
+ * retains in its journal. The leader reads these entries from the journal in pages. The tests start
+ * from {@link LeaderWithSnapshot}.
+ */
 class JournalPagesTest {
   private final PeerUnderTest leader = leader(SETTINGS);
 

@@ -23,7 +23,10 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The limits within which a leader accepts commands and reads. */
+/**
+ * Tests the limits within which a leader accepts commands and reads, and how the leader rejects the
+ * requests that exceed these limits.
+ */
 class LeaderCommandsTest {
   @Test
   @DisplayName("requests beyond the limit of pending requests are refused at once, without effect")

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
- * When a leader discards log entries and snapshot files (§7). The tests start from {@link
+ * Tests when a leader discards log entries and snapshot files (§7). The tests start from {@link
  * LeaderWithSnapshot}.
  */
 class LeaderCompactionTest {

@@ -25,7 +25,9 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a leader answers reads with ReadIndex (thesis §6.4) and with a lease (thesis §6.4.1). */
+/**
+ * Tests how a leader answers reads with ReadIndex (thesis §6.4) and with a lease (thesis §6.4.1).
+ */
 class LeaderReadsTest {
   private static PeerUnderTest leader(String settings) {
     return given().withSettings(settings).replicatingLeader();

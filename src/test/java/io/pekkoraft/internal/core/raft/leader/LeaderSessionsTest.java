@@ -38,7 +38,10 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Client sessions at a leader (thesis §6.3). */
+/**
+ * Tests how a leader handles client sessions, which ensure that a retried command takes effect only
+ * once (thesis §6.3).
+ */
 class LeaderSessionsTest {
   private SessionId session;
 

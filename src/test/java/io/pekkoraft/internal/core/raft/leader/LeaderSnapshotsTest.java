@@ -60,9 +60,9 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a leader sends its snapshot to a follower (§7). The tests start from {@link
- * LeaderWithSnapshot}. During a snapshot transfer, a follower counts as silent after two heartbeats
- * without a reply.
+ * Tests how a leader sends its snapshot to a follower (§7). The tests start from {@link
+ * LeaderWithSnapshot}. With the settings of that fixture, the leader considers a follower
+ * unresponsive during a snapshot transfer after two heartbeats without a reply.
  */
 class LeaderSnapshotsTest {
   private static FollowerStatus progressOfP2(PeerUnderTest leader) {

@@ -25,7 +25,10 @@ import org.apache.pekko.actor.typed.PostStop;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Leadership transfer (thesis §3.10). */
+/**
+ * Tests how a leader transfers leadership to another peer (thesis §3.10). The "successor" in the
+ * test names is the transfer target.
+ */
 class LeadershipTransferTest {
   /** Longer than the default {@code election-timeout.max} of 300 ms. */
   private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When a leader transfers leadership to a peer with a higher leader priority. */
+/** Tests when a leader transfers leadership to a peer with a higher leader priority. */
 class PreferredLeaderPolicyTest {
   private static final Duration RETURN_LEADERSHIP_AFTER = Duration.ofSeconds(10);
 

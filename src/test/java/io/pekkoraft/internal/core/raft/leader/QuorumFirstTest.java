@@ -25,7 +25,11 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A busy leader sends entries at once only to its fastest quorum. */
+/**
+ * Tests the setting {@code leadership.quorum-first}. With this setting, a busy leader sends new
+ * entries immediately only to the fastest followers that it needs for a quorum. The other followers
+ * are "deferred", and receive the entries later in larger batches.
+ */
 class QuorumFirstTest {
   private static final String ON = "leadership.quorum-first = on, replication.max-batch-size = 400";
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** How a leader replicates its log (§5.3). */
+/** Tests how a leader replicates its log to the followers (§5.3). */
 class ReplicatorTest {
   private static FollowerStatus progress(PeerUnderTest leader, PeerId follower) {
     return leader.status().followers().get(follower);

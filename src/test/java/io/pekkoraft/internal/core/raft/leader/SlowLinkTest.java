@@ -21,7 +21,10 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Replication to a follower whose link needs several heartbeat intervals for one message. */
+/**
+ * Tests replication to a follower whose network link is so slow that transmitting one message takes
+ * several heartbeat intervals.
+ */
 class SlowLinkTest {
   private static final String LARGE = "x".repeat(100_000);
 

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * A peer that has lost its disk comes back as another incarnation. The votes and acknowledgements
- * of that incarnation do not count.
+ * Tests how a group treats a peer that has lost its disk. Such a peer restarts as a new incarnation
+ * (one life of a peer on one disk). The votes and acknowledgements of the new incarnation must not
+ * count in place of those of the old incarnation.
  */
 class IncarnationTest {
   private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);

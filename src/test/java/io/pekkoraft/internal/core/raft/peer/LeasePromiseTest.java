@@ -24,7 +24,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A follower's promise not to help another peer to become leader (thesis §6.4.1). */
+/**
+ * Tests the promise on which a leader lease relies: for the duration of the lease, a follower does
+ * not help another peer to become leader (thesis §6.4.1).
+ */
 class LeasePromiseTest {
   @Test
   @DisplayName(

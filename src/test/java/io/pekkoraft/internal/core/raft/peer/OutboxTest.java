@@ -19,7 +19,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Votes, acknowledgements and lease promises are sent only when they are durable (thesis §10.2.1).
+ * Tests that a peer sends votes, acknowledgements and lease promises only after the corresponding
+ * state is durable (thesis §10.2.1), and that other replies do not wait for the disk unnecessarily.
  */
 class OutboxTest {
 

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** The snapshots that a peer takes (§7). The peer is a follower of p2 in term 1. */
+/**
+ * Tests when and how a peer takes snapshots of its own state, and when it deletes old snapshots
+ * (§7). The peer is a follower of p2 in term 1.
+ */
 class PeerSnapshotsTest {
   private static final String FREQUENT_SNAPSHOTS =
       "snapshots { min-entries = 3, max-entries = 3, keep-size = 0 }";

@@ -30,7 +30,10 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The events that a peer publishes. */
+/**
+ * Tests the monitoring events that a peer publishes, for example when its role changes or when it
+ * loses its quorum.
+ */
 class RaftEventLogTest {
   /** Longer than the default {@code election-timeout.max} of 300 ms. */
   private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);

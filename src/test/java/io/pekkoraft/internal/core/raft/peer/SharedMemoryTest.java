@@ -29,7 +29,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A peer that shares a memory budget with the other peers of its node. */
+/**
+ * Tests how a peer limits its memory use when it shares a {@link MemoryBudget} with the other peers
+ * on its node.
+ */
 class SharedMemoryTest {
   private static final int KIB = 1024;
   private static final String LARGE_COMMAND = "x".repeat(100 * KIB);

@@ -23,7 +23,10 @@ import org.apache.pekko.actor.testkit.typed.Effect;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A skip entry makes all peers skip an earlier command, for example one that no peer can apply. */
+/**
+ * Tests how a peer handles a skip entry. A skip entry is a log entry that makes all peers skip an
+ * earlier command, for example a command that no peer can apply.
+ */
 class SkippedEntryTest {
   private static final LogEntry SKIP_INDEX_2 = LogEntry.skip(Term.of(1), LogIndex.of(2));
 

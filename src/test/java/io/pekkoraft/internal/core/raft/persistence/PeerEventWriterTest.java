@@ -12,8 +12,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each test starts with a log on disk that ends at index 5. Store events are numbered from 1, and a
- * write and its confirmation carry the number of the write's last event.
+ * Tests how {@link PeerEventWriter} combines a peer's events (the changes of its term, vote and
+ * log) into writes, and when it considers them durable. Each test starts with a log on disk that
+ * ends at index 5. The events are numbered from 1, and a write and its confirmation carry the
+ * number of the write's last event.
  */
 class PeerEventWriterTest {
   private static final long MAX_WRITE_BYTES = 1000;

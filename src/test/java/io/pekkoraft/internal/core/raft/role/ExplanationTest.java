@@ -23,7 +23,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The problems that a peer reports. */
+/**
+ * Tests the problems that a peer reports in response to an {@code Explain} request, such as a
+ * missing leader or a stalled disk.
+ */
 public class ExplanationTest {
   public static List<String> problemsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();

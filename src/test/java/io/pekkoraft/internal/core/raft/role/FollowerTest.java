@@ -33,7 +33,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What a follower does beyond Figure 2, whose rules the package {@code figure2} tests. */
+/**
+ * Tests the behavior of a follower that Figure 2 of the Raft paper does not specify. The rules of
+ * Figure 2 are tested in the package {@code figure2}.
+ */
 class FollowerTest {
   @Nested
   @DisplayName("Receiving entries")

@@ -47,7 +47,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What a leader does beyond Figure 2, whose rules the package {@code figure2} tests. */
+/**
+ * Tests the behavior of a leader that Figure 2 of the Raft paper does not specify. The rules of
+ * Figure 2 are tested in the package {@code figure2}.
+ */
 class LeaderTest {
   @Nested
   @DisplayName("Becoming leader")

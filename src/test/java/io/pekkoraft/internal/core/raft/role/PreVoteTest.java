@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer answers pre-vote requests (thesis §9.6). */
+/** Tests how a peer responds to pre-vote requests (thesis §9.6). */
 class PreVoteTest {
   /** The default of {@code election-timeout.min}. */
   private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(150);

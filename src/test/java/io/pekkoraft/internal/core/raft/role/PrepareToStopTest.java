@@ -22,7 +22,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A peer that is about to be stopped transfers leadership and does not become leader. */
+/**
+ * Tests how a peer prepares to be stopped: a leader transfers its leadership, and a peer in any
+ * other role does not become leader.
+ */
 class PrepareToStopTest {
   /** Longer than the default {@code election-timeout.max} of 300 ms. */
   private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);

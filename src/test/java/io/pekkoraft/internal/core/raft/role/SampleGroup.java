@@ -28,7 +28,10 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.pattern.StatusReply;
 
-/** The peers p1 to p5 of an example group, their log entries and their messages. */
+/**
+ * Provides the peer ids p1 to p5 of a sample group, and factory methods for the group's log entries
+ * and messages.
+ */
 public final class SampleGroup {
   public static final GroupId GROUP = GroupId.of(4711);
   public static final PeerId P1 = PeerId.of("p1");

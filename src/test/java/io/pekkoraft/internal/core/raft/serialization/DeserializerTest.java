@@ -21,7 +21,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Each test reads twice, because only the second value of a manifest can take the shortcut. */
+/**
+ * Tests that {@link Deserializer} returns the same results and throws the same errors as Pekko
+ * Serialization. Each test deserializes at least twice, because the first value with a given
+ * manifest is always read by Pekko, and only later values can use the faster cached Jackson reader.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DeserializerTest {
   private static final String SETTINGS =

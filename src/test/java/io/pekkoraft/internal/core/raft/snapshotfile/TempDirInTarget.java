@@ -7,7 +7,10 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/** Creates temporary directories in {@code target}, because {@code /tmp} may be in memory. */
+/**
+ * Creates JUnit's temporary directories in {@code target} rather than in {@code /tmp}, which may be
+ * an in-memory file system.
+ */
 final class TempDirInTarget implements TempDirFactory {
   @Override
   public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context)

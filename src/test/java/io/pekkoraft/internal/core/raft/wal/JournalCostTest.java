@@ -18,7 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Disk space, reads and copying follow the live data, not the traffic of the past. */
+/**
+ * Tests that the disk space of the write-ahead log, and the amount of data that it reads and
+ * copies, depend on the events that are still needed rather than on all events ever written. The
+ * log runs on a {@link ModelDisk}.
+ */
 class JournalCostTest {
   private static final int EVENTS_PER_SEGMENT = 16;
   private static final int LARGE = SMALL_SEGMENT_BYTES / EVENTS_PER_SEGMENT - 100;

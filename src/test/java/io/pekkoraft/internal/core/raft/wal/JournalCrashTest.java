@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the journal's log on a {@link ModelDisk}, through kills, I/O errors and power cuts at random
- * calls, also during recovery.
+ * Tests that the write-ahead log survives crashes. The log runs on a {@link ModelDisk}, which
+ * injects process kills, I/O errors and power failures at random file operations, including
+ * operations during recovery.
  */
 @Tag("simulated")
 @Slow

@@ -14,9 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * One directory in memory that guarantees to keep only what was synced. A power cut keeps any
- * subset of the unsynced sectors and directory changes. A failed sync marks its sectors as clean
- * without writing all of them, as Linux does. Not thread-safe.
+ * Simulates a disk with a single directory in memory, for crash tests of the write-ahead log. Only
+ * synced data is guaranteed to survive: a power failure keeps an arbitrary subset of the unsynced
+ * sectors and directory changes. As on Linux, a failed sync marks its sectors as clean without
+ * writing all of them. Not thread-safe.
  */
 final class ModelDisk {
   private static final int SECTOR_BYTES = 512;

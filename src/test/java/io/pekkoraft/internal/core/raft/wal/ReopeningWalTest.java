@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the event store is reopened after a failed write. The tests make writes fail by moving
- * the directory away, so that no new segment can be created.
+ * Tests that {@link ReopeningWal} reopens the write-ahead log (WAL) after a failed write. The tests
+ * make writes fail by moving the directory away, so that no new segment can be created.
  */
 class ReopeningWalTest {
   private static final String LARGE_PAYLOAD = "x".repeat(50_000);

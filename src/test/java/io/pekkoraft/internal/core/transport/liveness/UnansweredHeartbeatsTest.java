@@ -21,8 +21,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which replies may be delayed for coalescing: {@code removeIfAnsweredBy} returns true for
- * them. The leader is p1 and the follower is p2. Their logs are equal up to index 9.
+ * Tests which replies to heartbeats may be delayed so that they can be coalesced with other
+ * messages. {@code removeIfAnsweredBy} returns true for such a reply. In these tests, p1 is the
+ * leader and p2 is the follower, and their logs are equal up to index 9.
  */
 class UnansweredHeartbeatsTest {
   private static final PeerId P1 = PeerId.of("p1");

@@ -13,7 +13,11 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 
-/** Counts what the TCP transports of nodes send, and lets a test send messages of its own. */
+/**
+ * Wraps the TCP transports of the nodes in a test. The wrapper counts the messages that the nodes
+ * send, and lets the test observe messages, drop them, or send messages of its own. To install the
+ * wrapper, create each actor system with {@link #setup}.
+ */
 public final class NodeTraffic {
   private final Map<String, NodeTransport> transports = new ConcurrentHashMap<>();
   private final Map<String, NodeTransport.Listener> listeners = new ConcurrentHashMap<>();

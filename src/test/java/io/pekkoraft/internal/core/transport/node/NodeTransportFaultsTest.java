@@ -45,7 +45,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** An invalid message or a failing handler does not affect later messages. */
+/**
+ * Tests that an invalid message or a failing handler does not affect the later messages that a node
+ * receives.
+ */
 @FullTier
 @FourEventLoops
 class NodeTransportFaultsTest {

@@ -36,7 +36,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Four nodes with their failure detectors, on a network that the test delivers by hand. */
+/**
+ * Tests that two nodes whose direct link is broken can reach each other through a third node, the
+ * relay. Four nodes with their failure detectors run on an in-memory network, in which the test
+ * delivers the messages and advances the time.
+ */
 class RelayingTransportTest {
   private static final NodeSettings SETTINGS = NodeSettings.of(ConfigFactory.load());
 

@@ -29,8 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compiles random types and values, and sends them through the formats of the log, of snapshots and
- * of the network. {@code -Dvalues.seed} and {@code -Dvalues.types} select other or more types.
+ * Tests that values of randomly generated types survive serialization. The test compiles the types
+ * and values, and sends the values through the formats of the log, of snapshots and of the network.
+ * Use {@code -Dvalues.seed} to generate different types, and {@code -Dvalues.types} to set the
+ * number of types.
  */
 @Slow
 class GeneratedValuesTest {

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.Cancellable;
 
-/** A scheduler whose timers never fire by themselves: the test runs their tasks. */
+/**
+ * A scheduler whose timers never fire on their own. It records the timers, so that a test can
+ * inspect them and run their tasks.
+ */
 final class ManualScheduler implements Scheduler {
   private final List<Timer> all = new ArrayList<>();
 

@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks {@link ChannelWriter} together with its {@link SendQueue}. */
+/**
+ * Uses the model checker Lincheck to test {@link ChannelWriter} and its {@link SendQueue} under
+ * different interleavings of threads.
+ */
 @ModelChecked
 class ChannelWriterLincheckTest {
   static {

@@ -31,8 +31,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs on the modules of Netty that applications have. The build copies those of 4.2 to {@code
- * target}.
+ * Tests the transport with the combinations of Netty 4.1 and 4.2 modules that an application may
+ * have on its class path. Each test runs a small program in a class loader that contains only the
+ * selected Netty modules. The Maven build copies the modules of Netty 4.2 to {@code target} for
+ * this purpose.
  */
 @Slow
 class SocketImplementationTest {

@@ -45,8 +45,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import scala.Option;
 
 /**
- * Which nodes can exchange pings over the library's port, with each way to set up the TLS of
- * Artery.
+ * Tests which nodes can exchange pings over the library's own TCP port, for each way of configuring
+ * TLS in Pekko's Artery remoting.
  */
 @FourEventLoops
 @Slow

@@ -63,9 +63,10 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
 /**
- * The console of a cluster of three storing nodes and one without a disk in a real browser, with an
- * admin token and behind a proxy with a path prefix. The last tests kill nodes. {@code
- * -Dscreenshots=DIR} saves pictures.
+ * Tests the web console in a real browser. The cluster has three nodes with a data directory and
+ * one node without, and the console requires an admin token and is served behind a proxy with a
+ * path prefix. The tests run in a fixed order, because the last tests kill nodes. Use {@code
+ * -Dscreenshots=DIR} to save screenshots.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)

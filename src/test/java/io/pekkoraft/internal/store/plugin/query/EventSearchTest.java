@@ -29,7 +29,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The pages of a search, on three groups in memory. */
+/**
+ * Tests the pages that {@link EventSearch} returns for a range of time, on three in-memory event
+ * groups.
+ */
 class EventSearchTest {
   /** The clock of the store begins at 1 ms. */
   private static final Instant START = Instant.ofEpochMilli(TestEvents.START_MICROS / 1000 + 1);

@@ -45,7 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The streams and their offsets, on 16 groups in memory. */
+/**
+ * Tests the streams that {@link FeedSources} creates for persistence queries, and how they resume
+ * from an offset. By default, the event store consists of 16 in-memory event groups.
+ */
 class FeedSourcesTest {
   private static final Feed EVENTS = new Feed(Kind.EVENTS_BY_TYPE, "A");
 

@@ -7,8 +7,9 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import scala.concurrent.Future;
 
 /**
- * The snapshot store of a simulated host. Pekko dates each snapshot by the JDK's clock, so the same
- * seed would store other bytes in each run. This store dates it by the host's clock instead.
+ * The snapshot store of a simulated host. Pekko takes the timestamp of each snapshot from the JDK's
+ * clock, so two runs with the same seed would store different bytes. This store takes the timestamp
+ * from the host's virtual clock instead.
  */
 final class VirtualTimeSnapshotStore extends ReplicatedSnapshotStore {
   VirtualTimeSnapshotStore(Config section, String path) {

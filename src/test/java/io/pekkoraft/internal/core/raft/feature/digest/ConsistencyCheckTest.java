@@ -10,7 +10,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When a leader appends a no-op for a consistency check, which compares the peers' states. */
+/**
+ * Tests when a leader appends a no-op entry for a consistency check, which compares the states of
+ * the peers.
+ */
 class ConsistencyCheckTest {
   private final PeerUnderTest leader =
       given().withSettings("monitoring.state-check.interval = 20ms").replicatingLeader();

@@ -23,7 +23,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer reacts to a stalled disk. The disk timeout in these tests is 1 s. */
+/**
+ * Tests how a peer detects a stalled disk and reacts to it. The disk timeout in these tests is 1
+ * second.
+ */
 class DiskStallDetectorTest {
   private static void checksDiskAfter(PeerUnderTest peer, Duration duration) {
     peer.advanceTime(duration);

@@ -46,7 +46,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What a peer that has lost data does, and how its leader repairs it. */
+/**
+ * Tests how a peer behaves after it has lost data, and how the leader repairs it. Such a peer is
+ * called incomplete, and does not vote until it has been repaired.
+ */
 class RepairTest {
   private static final LogPosition FIRST = at(term(1), index(1));
   private static final SnapshotMeta LOST = snapshot(at(term(1), index(5)), "abc");

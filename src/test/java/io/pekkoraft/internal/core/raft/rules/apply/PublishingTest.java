@@ -30,7 +30,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which values an {@link Applier} puts into its {@link NotificationBuffer}, and what that keeps.
+ * Tests which of the values that commands publish an {@link Applier} adds to its {@link
+ * NotificationBuffer}, and which values the buffer retains for subscribers.
  */
 class PublishingTest {
   private static final Term TERM = Term.of(1);

@@ -31,7 +31,10 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer applies the starts, cancellations and entries of timers, and versions. */
+/**
+ * Tests how a peer applies the log entries that start, cancel and fire a state machine's timers,
+ * and the entries that raise the state machine's version.
+ */
 class TimerApplierTest {
   private static final Term TERM = Term.of(1);
 

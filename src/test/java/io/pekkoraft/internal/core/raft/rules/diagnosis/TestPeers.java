@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The peers p1 to p3 of the group kv, and what they would report. */
+/**
+ * Creates sample statuses and explanations (reports of problems) for the peers p1 to p3 of a group
+ * named "kv".
+ */
 public final class TestPeers {
   private static final PeerSettings SETTINGS =
       PeerSettings.create(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"));

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the progress of a follower that needs a snapshot (§7). The leader's log has the entries 11
- * to 20.
+ * Tests how the leader's {@link Progress} tracks a follower that needs a snapshot (§7). The
+ * leader's log contains the entries 11 to 20.
  */
 class ProgressTest {
   private static final RaftLog LEADER_LOG =

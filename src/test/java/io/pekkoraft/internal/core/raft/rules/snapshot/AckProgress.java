@@ -2,7 +2,10 @@ package io.pekkoraft.internal.core.raft.rules.snapshot;
 
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotAck.Decision;
 
-/** The numbers of a {@link SnapshotAck}, by name: {@code inRound(0).accepted(20).written(10)}. */
+/**
+ * Builds a {@link SnapshotAck} for tests, so that each of its numbers is named at the call site:
+ * {@code inRound(0).accepted(20).written(10)}.
+ */
 record AckProgress(long round, long acceptedBytes, long writtenBytes) {
   static AckProgress inRound(long round) {
     return new AckProgress(round, 0, 0);
