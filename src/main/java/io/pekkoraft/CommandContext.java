@@ -71,17 +71,19 @@ public final class CommandContext {
    * Returns the log index at which the group started after its latest restore from a backup or
    * recovery from a lost quorum, or {@link LogIndex#ZERO} if neither has happened.
    *
-   * <p>The former group may have applied further commands after the state that was restored. A
-   * right that was granted at a lower index, such as a lock, may therefore have expired or been
-   * released in the former group, although the restored state still shows it.
+   * <p>The former group, that is, the group as it ran before the restore or recovery, may have
+   * applied further commands after the state that was restored. A right that was granted at a lower
+   * index, such as a lock, may therefore have expired or been released in the former group,
+   * although the restored state still shows it.
    *
    * <p>The index is also set for a new group that may replace a former group of the same name. This
    * applies to every group that {@code ClusterRaft} runs, and to a group that the application
    * spawns itself if the former group was deleted or if {@link StateMachine#issuesFencingTokens()}
    * returns true.
    *
-   * <p>The planned promotion of a standby cluster does not change this index, because the new group
-   * has every command of the former group. A forced promotion counts as a restore.
+   * <p>The planned promotion of a standby cluster (a copy that is kept up to date from the
+   * continuous backup, in order to take over) does not change this index, because the new group has
+   * every command of the former group. A forced promotion counts as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;

@@ -234,7 +234,8 @@ public record Problem(
     GROUPS_UNAVAILABLE(Severity.ERROR),
     GROUPS_REFUSING_WRITES(Severity.ERROR),
     /**
-     * Nodes have been closed for writes, because a standby cluster may take over or has taken over.
+     * Nodes have been closed for writes, because a standby cluster (a copy that is kept up to date
+     * from the continuous backup) may take over or has taken over.
      */
     CLOSED(Severity.ERROR),
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
@@ -285,7 +286,10 @@ public record Problem(
      */
     PROJECTION_FAILING(Severity.WARNING),
 
-    /** A projection has missed events, and no operator has accepted that gap. */
+    /**
+     * A projection has missed events, for example because they were removed before it had processed
+     * them, and no operator has accepted that gap.
+     */
     PROJECTION_INCOMPLETE(Severity.WARNING),
 
     /**

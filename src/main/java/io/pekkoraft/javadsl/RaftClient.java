@@ -224,8 +224,9 @@ public final class RaftClient {
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      // Send the close request through the same queue as commands, so that it does not overtake
-      // commands that are waiting for a subscription to open.
+      // A command is delayed while a new subscription to the group (see RaftGroup.subscribe) reads
+      // its start index. Send the close request through the same queue, so that it does not
+      // overtake such commands.
       subscriptions
           .whenOpen(
               group,

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The actor {@linkplain #waiting waits} for the lock, {@linkplain #holding holds} it, and
  * finally {@linkplain #releasing releases} it. A waiting claim is renewed just like a claim that
- * holds the lock. A waiter normally learns of its grant from a notification. If the notification is
- * lost, the reply to the next renewal reports the grant.
+ * holds the lock. A waiter normally learns of its grant from a notification, which the group
+ * publishes to its subscribers when it grants the lock. If the notification is lost, the reply to
+ * the next renewal reports the grant.
  *
  * <p>The {@link CommandSender} and its {@code RaftClient} retry a command across elections, and
  * preserve the order of a claim's commands. An {@code Acquire} therefore never takes effect after

@@ -5,7 +5,9 @@ import io.pekkoraft.lock.LockProtocol.Status;
 
 /**
  * The client's view of one claim (one caller's request for a lock). The {@link Claimant} uses it to
- * decide when to renew the claim, and until when it may rely on the lock.
+ * decide when to renew the claim, and until when it may rely on the lock. That <em>validity
+ * period</em> starts at {@code renewedAt}, and is somewhat shorter than the time to live (see
+ * {@link TimeToLive}).
  *
  * <p>Replies and notifications from the Raft group can overtake each other, so their log indexes
  * decide which report is the latest. Times are in nanoseconds of the client's monotonic clock. This

@@ -28,12 +28,13 @@ import org.apache.pekko.Done;
  * grant does not restart the new holder's timer, because the client measures the time to live from
  * its own last request, and cannot know when the grant took place.
  *
- * <p>After a restore from a backup, the state may be missing locks that the former group granted
- * after the backup was made, and whose holders are still working. A restore therefore removes all
- * claims, and no lock is granted until the maximum time to live has passed. The planned promotion
- * of a standby cluster does not count as a restore (see {@link CommandContext#restoredAt()}). In
- * that case the claims and their timers continue, and so does an unfinished waiting period from an
- * earlier restore.
+ * <p>After a restore from a backup, the state may be missing locks that were granted between the
+ * backup and the restore, and whose holders are still working. A restore therefore removes all
+ * claims, and no lock is granted until the maximum time to live has passed. A planned failover to a
+ * standby (a copy of the cluster that is kept up to date from the continuous backup) does not count
+ * as a restore, because it loses no command (see {@link CommandContext#restoredAt()}). In that case
+ * the claims and their timers continue, and so does an unfinished waiting period from an earlier
+ * restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The maximum number of claims that may wait behind the first claim of a lock. */

@@ -14,7 +14,7 @@ import scala.collection.immutable.HashMap;
  * @param restoredAt the log index of the latest restore from a backup that this table has taken
  *     into account, or {@link #UNUSED} before the first command
  * @param open true if locks may be granted. It is false for a while after a restore, until the
- *     locks of the former group have expired
+ *     locks that were granted before the restore have expired
  */
 record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open)
     implements CborSerializable {
@@ -26,8 +26,10 @@ record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open
    * Returns the table that replaces this table after a restore at the given log index. The new
    * table is empty, and grants no lock until it is {@linkplain #reopened reopened}.
    *
-   * <p>If this table has never been used, the new table grants locks immediately. A new group on a
-   * cluster also counts as restored, and would otherwise have to wait before its first grant.
+   * <p>If this table has never been used, the new table grants locks immediately. This exception is
+   * needed because {@code CommandContext.restoredAt()} also reports a restore for each new group
+   * that {@code ClusterRaft} runs. Such a group would otherwise have to wait before its first
+   * grant.
    */
   LockTable afterRestore(long index) {
     return new LockTable(EMPTY.locks, index, restoredAt == UNUSED);

@@ -25,8 +25,9 @@ record TimeToLive(Duration duration, double maxClockDrift) {
   static final Duration DEFAULT = Duration.ofSeconds(15);
 
   /**
-   * The minimum time to live. It leaves 1.8 s for a renewal, which must cover an election and the
-   * one second after which a client retries with another peer.
+   * The minimum time to live. With this value and a clock drift of 5%, a holder has 1.8 s from
+   * sending a renewal until it must give up the lock. That time must cover an election, and the one
+   * second after which a client retries with another peer of the group.
    */
   static final Duration MIN = Duration.ofSeconds(3);
 

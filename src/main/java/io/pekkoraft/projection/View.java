@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 /**
  * Declares a view, which is a read model in the event store that consists of one or more tables of
  * rows, sorted by key. The projection with the same name fills the view, and any node can read it.
+ * The event store is the replicated storage that also holds the journal's events. To
+ * <em>rebuild</em> a view is to let its projection process all events again into a new set of rows.
  * This object is only the declaration and holds no rows, so it is usually a constant:
  *
  * <pre>{@code
@@ -124,10 +126,10 @@ public final class View<R> {
    * in each release of the application that changes the tables or the fields of their rows, or that
    * corrects the projection's handler.
    *
-   * <p>The version protects rows during a rolling deployment. A projection instance with an older
-   * version waits when it reaches a row that a newer version has written, instead of overwriting
-   * the row and losing the new fields. Such an instance also does not take part in a rebuild of the
-   * view. Readers ignore the version.
+   * <p>The version protects rows during a rolling deployment. A projection instance (the part of a
+   * projection that has one {@code ProjectionId}) with an older version waits when it reaches a row
+   * that a newer version has written, instead of overwriting the row and losing the new fields.
+   * Such an instance also does not take part in a rebuild of the view. Readers ignore the version.
    *
    * <p>A projection fails to start if its tables or their fields differ from those of another
    * release with the same version. This check cannot detect a change inside an {@code Object}, a

@@ -8,7 +8,8 @@ import java.util.Optional;
 
 /**
  * Records how a command was applied by the first peer that applied it in a simulation. {@link
- * Oracles} passes this record to the checks that follow the Raft log command by command.
+ * Oracles}, which checks the invariants of a simulated run, passes this record to the checks that
+ * follow the Raft log command by command.
  *
  * @param timer the log entry of the timer that issued the command, or empty if a client proposed
  *     the command

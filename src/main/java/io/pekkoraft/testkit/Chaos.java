@@ -243,7 +243,8 @@ public final class Chaos {
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
       cluster.runFor(Duration.ofNanos(1 + random.nextLong(2 * faultInterval.toNanos())));
-      cluster.status(randomPeer()); // Request a status so that the oracles check it.
+      // Request a status so that the oracles (the checkers that observe the run) check it.
+      cluster.status(randomPeer());
       for (var fault : Fault.values()) {
         if (random.nextDouble() < probabilities.get(fault)) {
           inject(fault, randomPeer());

@@ -387,10 +387,11 @@ public final class Disk {
   }
 
   /**
-   * Returns true if the event is a {@code Completeness} event that describes the journal as it was
-   * before the most recently detected loss. A compaction repeats the last such event. The oracles
-   * must not see the repetition, because it could make them treat the peer as repaired after the
-   * newer loss.
+   * Returns true if the event is a {@code Completeness} event that was created before the journal's
+   * most recently detected loss of writes. Such an event records whether the journal contains
+   * everything that the peer has acknowledged, and the peer writes the last such event again after
+   * each compaction. The oracles (the checkers that observe the run) must not see that outdated
+   * copy, because it could make them treat the peer as repaired after the newer loss.
    */
   private boolean isFromBeforeLoss(Object event) {
     return event instanceof PeerEvent.Completeness recorded

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The model that the {@link Oracles} keep of each peer's disk. A peer's {@link PersistentState} is
- * derived from the journal events that the peer has synced, so the oracles can compare what a peer
- * sends with what it has made durable.
+ * The model that the {@link Oracles} (the checkers that observe a simulated run) keep of each
+ * peer's disk. A peer's {@link PersistentState} is derived from the journal events that the peer
+ * has synced, so the oracles can compare what a peer sends with what it has made durable.
  *
  * <p>The <em>founding members</em> are the peers of the initial configuration, which bootstrap the
  * group.
@@ -47,7 +47,8 @@ final class DiskModels {
 
   /**
    * Records that a peer has lost the end of its journal, so that only {@code events} remain. The
-   * peer counts as incomplete until it has been repaired.
+   * peer counts as <em>incomplete</em>, which means that it must not vote, until a leader has
+   * repaired it.
    */
   void shortened(PeerId peer, List<Object> events) {
     var state = new PersistentState(founders);

@@ -48,9 +48,10 @@ import org.apache.pekko.serialization.SerializationExtension;
  * of the log. The second contains the state after that command in the format of a snapshot. If the
  * command starts or cancels timers or publishes values, a third file lists them.
  *
- * <p>The samples are recorded with the state machine's {@linkplain StateMachine#version() version}
- * in effect, and are replayed with that same version. A new release may therefore change the
- * behavior of a command only for a higher {@link CommandContext#version()}.
+ * <p>A state machine's {@linkplain StateMachine#version() version} numbers the revisions of its
+ * command handling. The samples are recorded with the version of the release that records them, and
+ * are always replayed with that same version. A new release may therefore change the behavior of a
+ * command only for a higher {@link CommandContext#version()}.
  *
  * @param <State> the type of the state machine's state
  */

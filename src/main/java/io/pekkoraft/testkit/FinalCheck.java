@@ -77,8 +77,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks, by comparing the number of pending timers with the oracle's, that no peer has lost a
-   * pending timer or still holds a timer that has fired or was canceled.
+   * Checks, by comparing each peer's number of pending timers with the number that {@link
+   * TimerOracle} expects, that no peer has lost a pending timer or still holds a timer that has
+   * fired or was canceled.
    */
   private void requireSamePendingTimers() {
     for (var id : cluster.runningMembers()) {

@@ -262,8 +262,9 @@ final class LogOracle {
   }
 
   /**
-   * Counts the entry toward {@link #entriesForMachine()} if it is a timer, version or clock entry.
-   * A leader needs only one entry for each timer firing and version change, and one clock entry per
+   * Counts the entry toward {@link #entriesForMachine()} if it fires a timer, raises the state
+   * machine's version, or is a clock entry, which records the elapsed time for pending timers. A
+   * leader needs only one entry for each timer firing and version change, and one clock entry per
    * second of elapsed time. Additional entries are not counted, so that they do not raise the limit
    * on the length of a log.
    */

@@ -54,7 +54,8 @@ final class PeersOnNetwork {
   }
 
   private void send(PeerId to, RaftMessage message) {
-    // Send the reads one by one, because a ReadBatch is only used within one process.
+    // Send the reads one by one, because a ReadBatch (several reads in one message) is only used
+    // within one process.
     if (message instanceof ReadBatch batch) {
       batch.reads().take().forEach(read -> send(to, read));
       // GetLeadership is also only used within one process, so it is dropped if it is addressed to

@@ -22,9 +22,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The model that the {@link Oracles} keep of one peer's disk: the persistent state of Figure 2 of
- * the Raft paper, the group id, and the configurations. The model is built by applying each journal
- * event when the simulated disk syncs it, so it contains only durable state.
+ * The model that the {@link Oracles} (the checkers that observe a simulated run) keep of one peer's
+ * disk: the persistent state of Figure 2 of the Raft paper, the group id, and the configurations.
+ * The model is built by applying each journal event when the simulated disk syncs it, so it
+ * contains only durable state.
  *
  * <p>A <em>position</em> is the term and index of a log entry. The <em>incarnation</em> identifies
  * the life of a peer on one disk, so that the group can recognize a peer that has returned with an

@@ -18,9 +18,10 @@ import java.util.TreeMap;
  * the state machine, with the context that the command had in the log. It keeps the result of each
  * command and the state at every log index.
  *
- * <p>A test may deploy several <em>releases</em> of the state machine. Each release implements a
- * range of state machine versions, and each command is applied by a release that implements the
- * version in the command's context.
+ * <p>A test may deploy several <em>releases</em> of the state machine. A state machine
+ * <em>version</em> selects the rules by which commands are applied, and changes at the same log
+ * index on all peers. Each release implements a range of versions, and each command is applied by a
+ * release that implements the version in the command's context.
  */
 final class ReplayedLog {
   private final TreeMap<Long, Object> states = new TreeMap<>();

@@ -71,8 +71,9 @@ public final class StateMachineTestKit<State> {
   private Duration elapsed = Duration.ZERO;
 
   /**
-   * The wall-clock time that corresponds to an elapsed time of 0. {@link #setWallClock} changes
-   * this value to make the wall clock jump.
+   * The wall-clock time that corresponds to an elapsed time of 0. The elapsed time is the total
+   * time that has passed in calls of {@link #advance}. {@link #setWallClock} changes this value to
+   * make the wall clock jump.
    */
   private Instant wallClockAtStart = Instant.EPOCH;
 
@@ -92,7 +93,8 @@ public final class StateMachineTestKit<State> {
 
   /**
    * Creates a kit that starts with the empty state, and with the state machine's own {@link
-   * StateMachine#version()} in effect. The kit's wall clock starts at {@link Instant#EPOCH}.
+   * StateMachine#version()} in effect. The version in effect is the version of the state machine's
+   * rules by which commands are applied. The kit's wall clock starts at {@link Instant#EPOCH}.
    *
    * @param system the actor system that provides the serializers
    */

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <p>The oracle keeps the state of the first peer that reaches a log index, and compares the states
  * of the other peers with that state. The kept states are {@linkplain SnapshotFormat#freeze frozen}
- * copies, which the oracle never releases.
+ * copies, that is, copies that later commands do not change. The oracle never releases them.
  */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;

@@ -106,8 +106,9 @@ final class TimerOracle {
       return;
     }
     if (timer.start() instanceof TimerChange.StartAt start) {
-      // Comparing the timestamps is sufficient, because the caller checks that a leader has read
-      // the command's timestamp from its wall clock.
+      // Comparing the timestamps is sufficient. The caller checks that a leader has read the
+      // command's timestamp from its wall clock, so a timestamp at or after the timer's instant
+      // shows that a leader's clock has reached that instant.
       violations.require(
           !applied.context().timestamp().isBefore(start.time()),
           "a timer never fires before its instant: %s, which began at index %s, has fired at %s",

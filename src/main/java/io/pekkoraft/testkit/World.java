@@ -112,8 +112,8 @@ final class World {
   }
 
   /**
-   * Queues a task of a node. The task is dropped if the node is no longer alive, and is parked if
-   * the node cannot run it yet (see {@link Node#park}).
+   * Queues a task of a node. The task is dropped if the node is no longer alive, and is parked (set
+   * aside for later) if the node cannot run it yet (see {@link Node#park}).
    */
   void execute(Node node, Runnable body) {
     requireOwnThread("a task");
@@ -340,10 +340,10 @@ final class World {
   }
 
   /**
-   * Fails the run if the task's mailbox has more than {@link #MAX_MAILBOX_SIZE} messages, plus an
-   * allowance for the events that the node has replayed. Most tasks take no virtual time, so a
-   * mailbox only becomes that long if it grows without limit. Only one in {@code
-   * STEPS_PER_MAILBOX_CHECK} steps is checked.
+   * Fails the run if the task's mailbox has more than {@link #MAX_MAILBOX_SIZE} messages, plus the
+   * number of events that the node's journal has replayed, because replayed events all enter one
+   * mailbox at the same time. Most tasks take no virtual time, so a mailbox only becomes that long
+   * if it grows without limit. Only one in {@code STEPS_PER_MAILBOX_CHECK} steps is checked.
    */
   private void requireBoundedMailbox(Task task) {
     if (trace.steps() % STEPS_PER_MAILBOX_CHECK == 0

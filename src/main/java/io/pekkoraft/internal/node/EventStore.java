@@ -57,7 +57,7 @@ public final class EventStore {
 
   /**
    * The databases of this node's replicas. This field and {@link #scrub} are empty on a node
-   * without a data directory.
+   * without a data directory, which stores no replicas and only sends requests to other nodes.
    */
   private final Optional<NodeStore> replicas;
 
@@ -72,7 +72,8 @@ public final class EventStore {
   /**
    * The settings of the event store. They are read and validated before any file is opened.
    *
-   * @param archive the settings of the continuous archive, or empty if the archive is off
+   * @param archive the settings of the archive (the cluster's continuous backup), or empty if the
+   *     archive is off
    * @param maxDeletionHold the maximum time for which deleted events are retained for projections
    *     that have not read them yet
    */
@@ -161,8 +162,10 @@ public final class EventStore {
   }
 
   /**
-   * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. This
-   * advances the clock from which event offsets are taken, even while the node is idle.
+   * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. The clock
+   * supplies the offsets that order all writes to the event store. If existing offsets are far
+   * ahead of the real time, the clock adds a bias to the time. The periodic call prevents that bias
+   * from shrinking while the node is idle.
    */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(

@@ -8,12 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks at startup whether a node that runs without the replicated journal has settings that apply
- * only to that journal. Such a node runs only machine groups (Raft groups with the application's
- * own state machines), and would ignore these settings.
+ * Checks at startup whether a node that runs without the replicated journal (the library's Pekko
+ * Persistence plugin) has settings that apply only to that journal. Such a node runs only machine
+ * groups (Raft groups with the application's own state machines), and would ignore these settings.
  *
- * <p>Most of the settings only cause a warning. A configured archive fails the start, because the
- * operator would otherwise believe that the machine groups are being archived.
+ * <p>Most of the settings only cause a warning. A configured archive (the continuous backup of the
+ * replicated journal) fails the start, because the operator would otherwise believe that the
+ * machine groups are being archived.
  */
 final class JournalSettingsCheck {
   private static final Logger LOG = LoggerFactory.getLogger(JournalSettingsCheck.class);

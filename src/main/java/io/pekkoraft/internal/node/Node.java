@@ -27,7 +27,9 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * The extension that assembles a node from the lower layers of the library and starts them in the
  * required order: a {@link ClusterNode}, the {@link EventStore} (unless the application runs
- * without the replicated journal), the Raft peers, and finally backups and status reporting.
+ * without the replicated journal), the Raft peers, and finally backups and status reporting. The
+ * {@code ClusterNode} runs Raft groups on the Pekko Cluster, and the event store holds the data of
+ * the replicated journal, the library's Pekko Persistence plugin.
  *
  * <p>{@link NodeExtension} normally creates this extension while the actor system starts. An
  * application that only spawns its own peers with {@code RaftGroup} does not need it. Thread-safe.
@@ -76,7 +78,8 @@ public final class Node implements Extension {
     }
 
     // 2. Start the placement, which assigns replicas to nodes. It rejects a data directory that was
-    // written by a node that included different configuration files of this library.
+    // written in another mode, for example without Pekko Cluster if this node runs in a cluster.
+    // The mode depends on which of this library's configuration files the application includes.
     var setup =
         storeSettings
             .map(it -> it.placementSetup(replicas, environment))
@@ -169,7 +172,8 @@ public final class Node implements Extension {
   }
 
   /**
-   * Returns the maintenance services of the event store, such as the archive and erasure.
+   * Returns the maintenance services of the event store, such as the archive (the continuous
+   * backup) and erasure (the removal of deleted data from the files).
    *
    * @throws IllegalStateException if this node runs without the replicated journal
    */
@@ -187,8 +191,8 @@ public final class Node implements Extension {
   }
 
   /**
-   * Returns this node's part of the event store's continuous archive, or empty if the archive is
-   * off. The archive is always off on a node without the replicated journal.
+   * Returns this node's part of the event store's archive (its continuous backup), or empty if the
+   * archive is off. The archive is always off on a node without the replicated journal.
    */
   public Optional<ArchiveNode> archive() {
     return maintenance.flatMap(it -> it.archive());

@@ -20,9 +20,10 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * application includes require a node (see {@link IncludedConfigs}). {@code reference.conf} lists
  * this class as a library extension, so every actor system loads it.
  *
- * <p>Starting the node on first use would not be enough. A node must run its replicas even if no
- * persistent actor runs on it, and with the library's downing provider, each cluster member must
- * hold a member lease.
+ * <p>Starting the node on first use would not be enough. A node must run its replicas (the members
+ * of Raft groups that the library has placed on it) even if no persistent actor runs on it. In
+ * addition, with the library's downing provider, each cluster member must keep renewing a member
+ * lease, which is its permission to stay in the Pekko Cluster for a few seconds.
  */
 public final class NodeExtension extends ExtensionId<Extension> {
   private static final NodeExtension ID = new NodeExtension();
@@ -58,8 +59,9 @@ public final class NodeExtension extends ExtensionId<Extension> {
   /**
    * Returns true if the actor system needs a node. A test that uses Pekko's in-memory persistence
    * plugins needs no node, because these plugins replace the replicated journal. They do not
-   * replace the application's own Raft state machines, however. A node without the journal
-   * therefore starts even in such a test, provided that its data directory is temporary.
+   * replace the application's own Raft state machines, however. A node that is configured without
+   * the replicated journal, and so runs only such state machines, therefore starts even in such a
+   * test, provided that its data directory is temporary.
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -5,9 +5,9 @@ import io.pekkoraft.internal.store.plugin.PluginServices;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Starts the {@link Node}, and connects the Pekko Persistence plugins to its event store. {@link
- * NodeExtension} uses this class if the application includes the {@code pekko-raft-persistence}
- * configuration.
+ * Starts the {@link Node}, and connects the Pekko Persistence plugins to its event store, which
+ * holds the replicated events, snapshots and durable states. {@link NodeExtension} uses this class
+ * if the application includes the {@code pekko-raft-persistence} configuration.
  */
 final class PluginStart {
   private PluginStart() {}

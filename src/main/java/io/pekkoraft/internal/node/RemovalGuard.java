@@ -78,9 +78,10 @@ public final class RemovalGuard {
 
   /**
    * Returns true if the entity with the given persistence id may belong to the sharded entity type
-   * {@code type}. The namespace prefix of the id is ignored, because Cluster Sharding has no
-   * namespaces, so a region may serve entities of any namespace. An id without an entity type, such
-   * as {@code customer-17}, matches every type name that it starts with, ignoring case.
+   * {@code type}. The namespace prefix of the id, which identifies the tenant, is ignored, because
+   * Cluster Sharding has no namespaces, so a region may serve entities of any namespace. An id
+   * without an entity type, such as {@code customer-17}, matches every type name that it starts
+   * with, ignoring case.
    */
   private static boolean mayHaveType(String qualifiedId, String type) {
     var id = Namespace.local(qualifiedId);

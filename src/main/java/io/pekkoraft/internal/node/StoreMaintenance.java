@@ -19,8 +19,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Creates and holds the services of an {@link EventStore} that need running Raft peers, and that
  * {@link Node} therefore starts last. These services are the access to the store's groups for
- * backups, the continuous archive, erasure (the physical removal of deleted data from the files),
- * and the monitoring of projections. Thread-safe.
+ * backups, the archive (the cluster's continuous backup), erasure (the physical removal of deleted
+ * data from the files), and the monitoring of projections. Thread-safe.
  */
 public final class StoreMaintenance {
   private final EventGroups eventGroups;

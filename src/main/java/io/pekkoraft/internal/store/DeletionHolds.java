@@ -11,8 +11,9 @@ import java.util.function.Predicate;
  * code calls such events <em>held back</em>. The sweep (the background removal of deleted keys)
  * checks each event with {@link #keeps}.
  *
- * <p>A deletion is identified by the offset of the write that performed it. For example, suppose
- * that {@code expiredTo} is 100 and {@code knownTo} is 200. The events deleted at offset 90 may be
+ * <p>A deletion is identified by the offset of the write that performed it. An offset is the
+ * position of a write in the order of all writes to the event store. For example, suppose that
+ * {@code expiredTo} is 100 and {@code knownTo} is 200. The events deleted at offset 90 may be
  * removed. The events deleted at offset 150 may be removed unless a {@link Hold} covers them. The
  * events deleted at offset 210 are retained.
  *

@@ -2,7 +2,8 @@ package io.pekkoraft.internal.store;
 
 /**
  * A deletion marker, which records that an event has been removed from a slice. A projection that
- * had not yet reached the event's offset uses the marker to detect that it has missed an event.
+ * had not yet reached the event's offset uses the marker to detect that it has missed an event. An
+ * offset is the position of a write in the order of all writes to the event store.
  *
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
  *     queries for one tag or one entity type

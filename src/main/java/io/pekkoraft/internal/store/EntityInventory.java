@@ -7,7 +7,9 @@ import java.util.Optional;
 /**
  * A summary, without payloads, of what one entity has stored. It is the result of {@link
  * EventRequest.Inspect}. Repair operations, such as deleting an entity or replacing an event, use
- * the summary to check their preconditions and to determine which projections they affect.
+ * the summary to check their preconditions and to determine which projections they affect. An
+ * offset is the position of a write in the order of all writes to the event store. A {@link Feed}
+ * is the sequence of entries that one query reads, such as the events with one tag.
  *
  * @param version an opaque value that changes whenever the entity gets a new event, a different
  *     newest snapshot or a new durable state, or is repaired

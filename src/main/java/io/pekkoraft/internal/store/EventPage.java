@@ -6,7 +6,8 @@ import java.util.List;
  * A page of consecutive events of one persistence id, together with the entity's sequence numbers.
  * A replay reads a long history as a series of pages.
  *
- * @param offsets the offset of each event. The list is empty if the events have not been stored yet
+ * @param offsets the offset of each event, which is its position in the order of all writes to the
+ *     event store. The list is empty if the events have not been stored yet
  * @param hasMore true if the requested range contains further events after this page
  * @param highestSequenceNr the highest sequence number that the persistence id has used. Deleting
  *     events does not lower it

@@ -215,7 +215,8 @@ public sealed interface EventRequest<R> {
     /**
      * Returns the offsets that this write stores for projection instances, provided that the write
      * changes nothing else on which a {@link WaitingRead} depends. Otherwise, the result is empty,
-     * and the writer evaluates all waiting reads of the projection's view again.
+     * and the writer evaluates all waiting reads of the projection's view (its read model in the
+     * event store) again.
      */
     default Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.empty();

@@ -5,7 +5,9 @@ import java.util.Optional;
 
 /**
  * One page of consecutive entries of a {@link Feed}, as read from one event group (a Raft group
- * that stores some of the slices). It is the result of an {@link EventRequest.Fetch}.
+ * that stores some of the slices). A feed is the sequence of entries that one query reads, ordered
+ * by offset (the position of a write in the order of all writes). A page is the result of an {@link
+ * EventRequest.Fetch}.
  *
  * @param readTo the offset up to which the feed has been read. The group has no further entries of
  *     the feed up to this offset, so the next page starts after it

@@ -8,9 +8,10 @@ import java.util.Optional;
 
 /**
  * The requests with which the consumer of a {@link Feed} finds out which entries it still has to
- * read, where an event is located, and which events were removed before the consumer read them.
- * Projections are the only users of these requests. They are nevertheless part of the store,
- * because they read only the store's own data about events.
+ * read, where an event is located, and which events were removed before the consumer read them. A
+ * feed is the sequence of entries that one query reads, ordered by offset (the position of a write
+ * in the order of all writes). Projections are the only users of these requests. They are
+ * nevertheless part of the store, because they read only the store's own data about events.
  *
  * <p>The store removes events in two steps. A deletion only hides the events, and a background
  * <em>sweep</em> later removes their keys. If events are swept before a projection has read them,
@@ -23,7 +24,8 @@ public final class FeedRequests {
 
   /**
    * A request that finds, for each feed in {@code needed}, the last needed event that an event
-   * group has already swept. Any such event means that the projection has a gap.
+   * group (a Raft group that stores some of the slices) has already swept. Any such event means
+   * that the projection has a gap.
    *
    * @param slice any slice of the group to ask
    */

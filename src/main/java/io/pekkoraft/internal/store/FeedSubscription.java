@@ -4,9 +4,10 @@ import io.pekkoraft.internal.store.EventRequest.Fetch;
 import java.util.Optional;
 
 /**
- * Identifies the feed of one live query in an {@link EventRequest.Watch}. A watch is the long poll
- * with which a node waits for new writes. It is answered by the <em>writer</em>, the actor that
- * serves the requests of an event group on the leader's node.
+ * Identifies the feed of one live query in an {@link EventRequest.Watch}. A feed is the sequence of
+ * entries that a query reads, such as the events with one tag. A watch is the long poll with which
+ * a node waits for new writes. It is answered by the <em>writer</em>, the actor that serves the
+ * requests of an event group (a Raft group that stores some of the slices) on the leader's node.
  *
  * <p>Without subscriptions, the writer would answer the watch after every write, and the query
  * would need a second request to fetch its events. With a subscription, a query for the slices 0 to

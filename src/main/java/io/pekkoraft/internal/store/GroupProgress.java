@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The reply of an event group to a reader that asks whether there are new events ({@link
- * EventRequest.Watch}). It comes from the group's <em>writer</em>, the actor that serves requests
- * on the leader's node.
+ * The reply of an event group (a Raft group that stores a share of the event store's entities) to a
+ * reader that asks whether there are new events ({@link EventRequest.Watch}). It comes from the
+ * group's <em>writer</em>, the actor that serves requests on the leader's node.
  *
- * <p>A query merges the events of all groups by offset, so it must also know which offsets can no
- * longer appear. The <em>watermark</em> provides this. For example, if the last offset is 80 and
- * the watermark is 100, the reader fetches this group's events up to 80, and may then deliver the
- * events of other groups up to 100.
+ * <p>A query merges the events of all groups by offset (the position of a write in the order of all
+ * writes), so it must also know which offsets can no longer appear. The <em>watermark</em> provides
+ * this. For example, if the last offset is 80 and the watermark is 100, the reader fetches this
+ * group's events up to 80, and may then deliver the events of other groups up to 100.
  *
  * @param watermark the offset at or below which the group will commit no further write
  * @param lastOffset the offset of the last committed write. It is at most the watermark

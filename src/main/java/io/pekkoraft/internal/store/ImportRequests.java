@@ -17,9 +17,10 @@ public final class ImportRequests {
 
   /**
    * A request that lets one slice continue the offset history of the <em>source store</em>, the
-   * event store from which an export was taken. Queries and projections can then resume from the
-   * offsets that they had reached in the source store. The request must be sent before any event or
-   * durable state that keeps its offset from the source store.
+   * event store from which an export was taken. An offset is the position of a write in the order
+   * of all writes to the event store. Queries and projections can then resume from the offsets that
+   * they had reached in the source store. The request must be sent before any event or durable
+   * state that keeps its offset from the source store.
    *
    * @param lastOffset the last offset of the source store. Queries may resume from offsets up to
    *     this value, and all later writes are assigned higher offsets, regardless of the clocks

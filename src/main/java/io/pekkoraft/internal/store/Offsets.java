@@ -5,9 +5,9 @@ import java.time.Duration;
 
 /**
  * Creates and interprets <em>offsets</em>. An offset is the position of a write in the single order
- * of all writes to the event store, across all event groups. Queries deliver their entries in this
- * order, and can resume from an offset. Each write has at least one offset, and each event has its
- * own offset.
+ * of all writes to the event store, across all event groups (the Raft groups that store the
+ * entities). Queries deliver their entries in this order, and can resume from an offset. Each write
+ * has at least one offset, and each event has its own offset.
  *
  * <p>The bit layout is part of the format on disk:
  *

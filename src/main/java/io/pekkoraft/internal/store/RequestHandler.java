@@ -115,7 +115,7 @@ public interface RequestHandler<T> {
 
   /**
    * A visitor with one method for each kind of {@link GroupRead}, which reads the stored data of an
-   * event group.
+   * event group (a Raft group that stores a share of the entities).
    */
   interface OfGroupRead {
     List<IdSummary> listIds(ListIds request);
@@ -136,8 +136,8 @@ public interface RequestHandler<T> {
   }
 
   /**
-   * A visitor with one method for each kind of {@link WriterRead}, which the group's writer actor
-   * answers from its memory.
+   * A visitor with one method for each kind of {@link WriterRead}, which the group's writer (the
+   * actor that serves requests on the leader's node) answers from its memory.
    */
   interface OfWriterRead {
     GroupProgress watch(Watch request);

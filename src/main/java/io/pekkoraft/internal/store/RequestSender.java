@@ -8,9 +8,10 @@ import java.util.List;
 /**
  * Identifies the node incarnation (one run of a node) that has sent a request to the event store.
  *
- * <p>When a node is evicted from the cluster, its entities are restarted on other nodes, although
- * the evicted node may still be running. The event groups therefore <em>fence</em> the evicted
- * incarnation, which means that they reject its requests.
+ * <p>When a node is evicted (forced to leave the Pekko Cluster), its entities are restarted on
+ * other nodes, although the evicted node may still be running. The event groups (the Raft groups
+ * that store the entities) therefore <em>fence</em> the evicted incarnation, which means that they
+ * reject its requests.
  *
  * @param uid the uid of the sending node in Pekko Cluster
  * @param evicted the uids of the evicted incarnations that the group must fence before it serves
@@ -37,8 +38,9 @@ public record RequestSender(long uid, List<Long> evicted) {
   /**
    * Returns the sender to attach to a request. A request for one persistence id, such as a read
    * during an entity's recovery, carries the evictions that the sending node knows about, because
-   * the leader's node may not have learned of them yet. An {@code Insertion} does not need to carry
-   * them, because it follows the recovery of its entity.
+   * the leader's node may not have learned of them yet. An {@code Insertion} (a request that adds
+   * data) does not need to carry the evictions, because the entity has recovered before it writes,
+   * and the reads of that recovery have carried them.
    */
   public static RequestSender of(EventRequest<?> request, long uid, List<Eviction> known) {
     var carriesEvictions = request instanceof IdRequest && !(request instanceof Insertion);

@@ -13,13 +13,14 @@ import io.pekkoraft.internal.store.EventRequest.SaveState;
 public enum SizeLimit {
   /**
    * The limit for one atomic write of events, including their keys and index entries. The other
-   * writes of the event group have to wait while such a write is replicated.
+   * writes of the Raft group that stores the entity have to wait while such a write is replicated.
    */
   EVENTS(32, "An atomic write", "Persist fewer or smaller events at once."),
   STATE(32, "A durable state", "Divide the entity into smaller ones."),
   /**
-   * The limit for the change that a view's handler makes for one envelope. It counts the keys that
-   * the handler reads, and the rows that the handler writes together with their index entries.
+   * The limit for the change that a view's handler makes for one envelope. A view is a read model
+   * that a projection maintains in the event store. It counts the keys that the handler reads, and
+   * the rows that the handler writes together with their index entries.
    */
   VIEW_CHANGE(32, "The change of a view", "Change fewer rows for one envelope."),
   /**

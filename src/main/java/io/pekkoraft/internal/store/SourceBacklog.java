@@ -11,7 +11,8 @@ import java.util.List;
  * <p>Comparing the projection's offset with the last offset of the store does not show whether the
  * projection is behind. For example, if the last event with a tag has the offset 80, the projection
  * instance for that tag stays at 80, although the store may have reached 900. Therefore each event
- * group searches its index for an entry between the position and the target.
+ * group (a Raft group that stores some of the slices) searches its index for an entry between the
+ * position and the target.
  *
  * @param end the highest offset of the groups that were asked. If the target was {@link #NOW}, this
  *     offset covers all writes that were acknowledged before the call, so later calls can use it as

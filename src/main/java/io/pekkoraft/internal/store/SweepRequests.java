@@ -10,7 +10,8 @@ import java.util.List;
  * later, once all projections have processed the events. Until then the events are <em>held
  * back</em>, and the projections that still need them are their <em>holders</em>. {@link
  * DeletionHolds} has the rules. The sweep is run by the <em>writer</em>, the actor that serves the
- * requests of an event group on the leader's node.
+ * requests of an event group (a Raft group that stores a share of the entities) on the leader's
+ * node.
  */
 public final class SweepRequests {
   private SweepRequests() {}

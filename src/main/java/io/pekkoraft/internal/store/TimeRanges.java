@@ -3,9 +3,11 @@ package io.pekkoraft.internal.store;
 import java.util.List;
 
 /**
- * The offsets that one event group assigned at or after a given time. This is the result of an
- * {@link EventRequest.FindTime}, which a query sends if it starts from a time instead of an offset.
- * The offsets may form several ranges, because clocks can be set back.
+ * The offsets that one event group (a Raft group that stores a share of the entities) assigned at
+ * or after a given time. An offset is the position of a write in the order of all writes to the
+ * event store. This record is the result of an {@link EventRequest.FindTime}, which a query sends
+ * if it starts from a time instead of an offset. The offsets may form several ranges, because
+ * clocks can be set back.
  *
  * @param ranges the ranges of offsets, which are disjoint and in ascending order
  * @param end the last offset of the group. Any higher offset is assigned after the request was sent

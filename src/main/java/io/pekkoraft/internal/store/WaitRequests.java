@@ -18,7 +18,8 @@ public final class WaitRequests {
 
   /**
    * An offset of one instance of a projection, within one build of that projection. A build
-   * consists of the projection's offsets and rows since it was created or since a rebuild started.
+   * consists of the projection's offsets and rows since it was created or since a rebuild
+   * (processing all events again from the beginning) started.
    */
   public record InstanceOffset(long buildNumber, String instance, long offset) {}
 

@@ -22,8 +22,8 @@ public enum Workload {
   QUERY,
   DELETION,
   /**
-   * Reads of the rows of a view by their keys. Like a scan, such a read may have to wait while a
-   * large change is applied to the view.
+   * Reads of the rows of a view (a projection's read model in the event store) by their keys. Like
+   * a scan of the view, such a read may have to wait while a large change is applied to the view.
    */
   VIEW_LOOKUP,
   VIEW_SCAN;

@@ -9,8 +9,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Deletes durable states from the event store without involving the persistent actors that own
- * them. This class corresponds to the class of the same name in pekko-persistence-r2dbc.
+ * Deletes durable states from the event store (the replicated storage behind this library's
+ * persistence plugins) without involving the persistent actors that own them. This class
+ * corresponds to the class of the same name in pekko-persistence-r2dbc.
  *
  * <pre>{@code
  * new DurableStateCleanup(system).deleteState("Cart|17", false);

@@ -13,8 +13,9 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Deletes events and snapshots from the event store without involving the persistent actors that
- * own them. This class corresponds to the class of the same name in pekko-persistence-r2dbc.
+ * Deletes events and snapshots from the event store (the replicated storage behind this library's
+ * persistence plugins) without involving the persistent actors that own them. This class
+ * corresponds to the class of the same name in pekko-persistence-r2dbc.
  *
  * <pre>{@code
  * new EventSourcedCleanup(system).deleteAll("Cart|17", resetSequenceNumber = false)

@@ -21,7 +21,8 @@ import org.apache.pekko.stream.javadsl.Source;
 /**
  * Reads a {@link View}, which is a read model that a projection maintains in the event store. A
  * reader works on any node, and does not require Pekko Projection on the class path. Readers are
- * thread-safe and cheap to create.
+ * thread-safe and cheap to create. The projection may consist of several <em>instances</em>, such
+ * as one for each tag or range of slices, each with its own {@code ProjectionId} and offset.
  *
  * <p>A read sees every commit of the projection that completed before the read started. The
  * projection normally lags about 100 ms behind the events, and commits sooner if a reader is
@@ -46,9 +47,9 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>The view is dropped during the read.
  * </ul>
  *
- * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
- * part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows. Each
- * part reflects the view at one instant, but the projection may commit between two parts:
+ * <p><b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The
+ * first part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows.
+ * Each part reflects the view at one instant, but the projection may commit between two parts:
  *
  * <ul>
  *   <li>A row that does not change during the read is delivered exactly once.
@@ -56,8 +57,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *       at neither.
  *   <li>A change that is too large for one Raft command is seen either completely or not at all, by
  *       all methods except {@link #stream}. Reads wait while such a change is applied.
- *   <li>If a rebuild of the view completes and replaces the rows, the next part or page contains
- *       the new rows.
+ *   <li>If a rebuild of the view (in which the projection processes all events again) completes and
+ *       replaces the rows, the next part or page contains the new rows.
  * </ul>
  *
  * @param <R> the row type of the table on which the methods with key parameters operate

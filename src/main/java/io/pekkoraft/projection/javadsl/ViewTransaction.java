@@ -16,7 +16,8 @@ import java.util.function.UnaryOperator;
  * Gives one call of a {@link ViewHandler} read and write access to the rows of a view (a read model
  * in the event store). The handler sees the changes of all earlier envelopes, and its own changes.
  * Transactions are serializable, including their queries: the result is the same as if the
- * instances of the projection had processed their envelopes one at a time.
+ * instances of the projection (one for each {@code ProjectionId}) had processed their envelopes one
+ * at a time.
  *
  * <p>The methods with key parameters operate on the view's unnamed table, or on the table that was
  * selected with {@link #table}. The methods with a query parameter operate on the table of that
@@ -95,7 +96,8 @@ public final class ViewTransaction<R> {
   /**
    * Replaces the row with the given key by the result of applying {@code change} to it. The effect
    * is the same as that of {@code get} followed by {@code put}, but this method is faster for a
-   * handler that changes many rows, because the rows are all loaded together.
+   * handler that changes many rows, because the rows for all its {@code update} calls are loaded
+   * from the event store together.
    *
    * @param initial the value that is passed to {@code change} if the row does not exist. The
    *     function must not modify this object

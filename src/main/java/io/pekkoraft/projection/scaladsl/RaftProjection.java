@@ -137,8 +137,9 @@ public final class RaftProjection {
    *
    * <p>A later release of the application may add an entity type to the list, provided that the
    * type has no events before the current offsets of the projection's instances. An instance fails
-   * until the projection is rebuilt if it would miss earlier events of an added type, or if one of
-   * its types has been removed from the list.
+   * if it would miss earlier events of an added type, or if one of its types has been removed from
+   * the list. It keeps failing until you <em>rebuild</em> the projection, which makes the
+   * projection process all events again.
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store
@@ -163,10 +164,12 @@ public final class RaftProjection {
    * that you are migrating from another database.
    *
    * <p>The result of {@code offset} is stored immediately, even if it is empty, so the old table is
-   * needed only for the first start. The initial offset does not apply after a rebuild or {@code
-   * clearOffset}, when the instance starts with the first envelope. It also does not apply to
-   * slices that the instance takes over from another instance, which continue from that instance's
-   * offset. A view that starts after an initial offset is reported as incomplete.
+   * needed only for the first start. The initial offset does not apply after a rebuild (in which
+   * the projection processes all events again) or {@code clearOffset}. The instance then starts
+   * with the first envelope. It also does not apply to slices that the instance takes over from
+   * another instance, which continue from that instance's offset. A view that starts after an
+   * initial offset has missed the earlier events, so the projection's status reports it as
+   * incomplete.
    *
    * @param offset a function that looks up the initial offset. It is no longer called once its
    *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
@@ -187,9 +190,9 @@ public final class RaftProjection {
    * noticing.
    *
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
-   * later, the alert for an incomplete projection is still raised. Entities that were removed with
-   * the command {@code delete-entity} or {@code erase} before the projection started do not count
-   * as a gap.
+   * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised. Entities that
+   * were removed with {@code ctl delete-entity} or {@code ctl erase} of the command-line tool
+   * before the projection started do not count as a gap.
    *
    * @return a source provider to pass to the factory methods of this class
    */

@@ -35,9 +35,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Backs up a running cluster, verifies backups, and restores a backup into the data directories of
- * a new cluster. Obtain an instance from {@link #of}, which also works in a cluster that does not
- * use the replicated journal. The static methods for verifying and restoring need no actor system.
- * This class is thread-safe.
+ * a new cluster. A data directory holds all data that one node stores. Obtain an instance from
+ * {@link #of}, which also works in a cluster that does not use the replicated journal. The static
+ * methods for verifying and restoring need no actor system. This class is thread-safe.
  *
  * <pre>{@code
  * var backup = Path.of("/backups/monday");

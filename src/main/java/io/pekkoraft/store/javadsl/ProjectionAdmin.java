@@ -146,8 +146,9 @@ public final class ProjectionAdmin {
    * <p>For a projection with a view, the rebuild fills a new set of rows, while readers continue to
    * use the old rows, which are kept up to date. When the new rows have caught up, readers switch
    * to them, and {@link ProjectionStatus#rebuild} becomes empty. The new rows contain no data of
-   * entities that were {@linkplain StoredEntities#delete deleted} or erased before the rebuild, and
-   * such deletions do not require {@code force}.
+   * entities that were {@linkplain StoredEntities#delete deleted} or {@linkplain
+   * StoredEntities#erase erased} before the rebuild, and such deletions do not require {@code
+   * force}.
    *
    * <p>In two cases, readers switch only when you call {@link #finishRebuild}. The first is a view
    * whose source is not this event store, such as Kafka. Its old rows are also not updated during
@@ -329,9 +330,10 @@ public final class ProjectionAdmin {
               if (hasGap) {
                 return gaps.accept();
               }
-              // Record the operator's consent even though no gap was found, because the store may
-              // not know all sources yet: an instance may have been rejected, may be starting, or
-              // may add an entity type.
+              // Record the operator's consent to missing events even though no gap (deleted events
+              // that the rebuild needs) was found. The check covers only the sources that the store
+              // knows so far, and there may be more: an instance may have been rejected, may be
+              // starting, or may add an entity type.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -363,8 +365,9 @@ public final class ProjectionAdmin {
                         .thenAccept(ProjectionAdmin::requireIdle)
                         .thenCompose(done -> clear(state, true)))
             .thenCompose(done -> reader.stored(name).state(Optional.empty()))
-            // If a concurrent rebuild replaced the served build first, the Clear request had no
-            // effect, so drop the projection again.
+            // The Clear request names the build (the set of offsets and rows) that readers were
+            // using. If a concurrent rebuild replaced that build first, the request had no effect,
+            // so drop the projection again.
             .thenCompose(
                 after ->
                     after.header().origin() == ProjectionState.Origin.REBUILT
@@ -374,9 +377,10 @@ public final class ProjectionAdmin {
 
   /**
    * Retires an instance that the application no longer starts, for example because its tag is no
-   * longer used. The event store then stops retaining deleted events for the instance, rebuilds no
-   * longer wait for it, and the status no longer lists it. If the instance starts again, it
-   * continues from its offset.
+   * longer used. The event store normally retains deleted events for an instance that has not
+   * processed them. It stops doing so for a retired instance, rebuilds no longer wait for the
+   * instance, and the status no longer lists it. If the instance starts again, it continues from
+   * its offset.
    *
    * <p>A view keeps the rows that the instance has written, until the view is rebuilt. The view
    * becomes {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source

@@ -64,7 +64,8 @@ public final class RaftStore implements Extension {
    * the store is ready.
    *
    * @return a stage whose callbacks may block. It fails with an {@link IllegalStateException} if
-   *     this node must not use the store
+   *     this node must not use the store, for example because its data directory belongs to another
+   *     cluster
    */
   public CompletionStage<Done> ready() {
     var node = Node.get(system);
@@ -72,7 +73,10 @@ public final class RaftStore implements Extension {
     return node.ready();
   }
 
-  /** Returns the API that shows and controls the projections and views in the event store. */
+  /**
+   * Returns the API that shows and controls the projections and their views (read models) in the
+   * event store.
+   */
   public ProjectionAdmin projections() {
     return new ProjectionAdmin(system);
   }
@@ -95,8 +99,8 @@ public final class RaftStore implements Extension {
    * contrast, {@link StoredEntities#erase} waits only for the events of one entity.
    *
    * <p>If a view has skipped or missed a deleted event, the erasure waits without a time limit
-   * until that view is rebuilt, and the nodes log the reason. You should therefore apply a timeout
-   * to the result.
+   * until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events, and the nodes
+   * log the reason. You should therefore apply a timeout to the result.
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or

@@ -92,11 +92,12 @@ public final class StoredEntities {
    *
    * <p>The payloads are removed from the disks within {@code pekko-raft.event-store.erase-within}.
    * The persistence id and its highest sequence number remain stored, and so do the {@linkplain
-   * ProjectionAdmin#deleteRow(String, String) rows of views} that were derived from the entity.
+   * ProjectionAdmin#deleteRow(String, String) rows of views} (read models that projections
+   * maintain) that were derived from the entity.
    *
    * <p>Existing projections still receive the deleted events that they have not processed yet, for
-   * at most half of {@code erase-within}. A projection that starts later, or a later rebuild of a
-   * view, ignores the entity.
+   * at most half of {@code erase-within}. A projection that starts later, or a later {@linkplain
+   * ProjectionAdmin#rebuild rebuild} of a view, ignores the entity.
    *
    * @return a stage that completes with true if the entity existed. It fails with {@link
    *     Overloaded} if the entity keeps being written concurrently

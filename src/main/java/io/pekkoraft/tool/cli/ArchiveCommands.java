@@ -32,8 +32,9 @@ import picocli.CommandLine.TypeConversionException;
  * with the later writes.
  *
  * <p>The commands list the restorable times, request a base backup, let the cluster claim the
- * archive location, and restore a deleted entity. They also close the cluster for writes before a
- * standby cluster takes over, and open it again.
+ * archive location (become the cluster that writes to it), and restore a deleted entity. They also
+ * close the cluster for writes before a standby cluster takes over, and open it again. A standby is
+ * a copy of the cluster that is kept up to date from the archive.
  */
 final class ArchiveCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -208,7 +209,8 @@ final class ArchiveCommands {
 
     @Override
     public Integer call() {
-      // Warn before sending, because a request that fails may still have taken effect.
+      // Print the warning before sending the request. A request that fails may still have opened
+      // the cluster, and a warning after the request would then not be printed.
       if (forces) {
         ctl.warn(OrderlyStop.FORCED_OPEN_WARNING);
       }

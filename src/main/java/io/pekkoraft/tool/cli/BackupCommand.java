@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
 /**
  * The {@code backup} command, whose subcommands list, verify and restore backups without contacting
  * a cluster. They accept either a single backup or an archive, which is the continuous backup for
- * point-in-time recovery. The subcommands for a standby cluster are in {@link StandbyCommands}.
+ * point-in-time recovery. The subcommands for a standby cluster (a copy that is kept up to date
+ * from an archive, for failover) are in {@link StandbyCommands}.
  *
  * <p>{@link Create} writes a backup. It needs a running cluster, so it is registered as {@code ctl
  * backup} instead.

@@ -27,9 +27,9 @@ final class ClusterArchive {
   private Optional<String> location = Optional.empty();
 
   /**
-   * Opens the cluster's archive, passes a planner for that archive to {@code reader}, and returns
-   * the reader's result. Any damage that the reader finds in the archive is reported to the
-   * cluster.
+   * Opens the cluster's archive, passes a {@link RestorePlanner} for that archive to {@code
+   * reader}, and returns the reader's result. Any damage that the reader finds in the archive is
+   * reported to the cluster.
    *
    * @throws CommandException if this machine finds no archive at the location
    */

@@ -30,7 +30,7 @@ final class ClusterCommands {
   /**
    * Returns the status of the cluster, or empty if the node reports no cluster status or at most
    * one Raft group. If the node reports a status, the warnings that concern neither a single peer
-   * nor the archive are printed, regardless of the number of groups.
+   * nor the archive (the continuous backup) are printed, regardless of the number of groups.
    */
   static Optional<ClusterStatus> fetchIfSeveralGroups(CtlCommand ctl, Endpoints endpoints) {
     var response = endpoints.get(PATH, ClusterStatus.class);
@@ -97,8 +97,8 @@ final class ClusterCommands {
   /**
    * Prints the problems of all groups for {@code ctl explain}, and returns the exit code. The
    * command fails if a group makes no progress, data is damaged, replicas differ, the cluster is
-   * split, or the cluster does not write its archive (the continuous backup) because the location
-   * belongs to another cluster or was emptied.
+   * split, or the cluster does not write its archive because the archive's location belongs to
+   * another cluster or was emptied.
    */
   static int explain(CtlCommand ctl, ClusterStatus cluster) {
     record Report(String summary, List<Problem> problems, boolean progressing) {}

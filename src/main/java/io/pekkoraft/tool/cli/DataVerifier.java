@@ -20,9 +20,9 @@ import java.util.Optional;
  * {@code journal verify}, {@code journal to-cluster} and {@code recover} use the report.
  *
  * <p>The verifier checks the journal (the write-ahead log that all Raft peers of the node share),
- * the snapshot that each peer would load, the databases of the event store, and the files in the
- * {@code placement} directory. Other persistent actors may use the same journal, so not every
- * persistence id belongs to a peer.
+ * the snapshot that each peer would load, the databases of the event store (the replicated storage
+ * for the application's Pekko Persistence data), and the files in the {@code placement} directory.
+ * Other persistent actors may use the same journal, so not every persistence id belongs to a peer.
  */
 final class DataVerifier {
   private final ReadOnlyDataDir data;

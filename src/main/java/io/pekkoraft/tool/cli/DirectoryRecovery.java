@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 /**
  * Implements {@code recover --data}, which edits the data directory of a stopped node so that its
  * groups can continue after data has been lost. It is meant for plain groups, whose peers the
- * application spawns itself. For the event store, {@link RecoverCommand} asks a running node
- * instead.
+ * application spawns itself. For the event store (the replicated storage for Pekko Persistence
+ * data), {@link RecoverCommand} asks a running node instead.
  *
  * <p>The operator chooses one of these recoveries, and {@link #plan} prepares it:
  *
@@ -279,9 +279,9 @@ final class DirectoryRecovery {
   }
 
   /**
-   * Creates a plan with the given rows and an empty id. The id only serves to detect an outdated
-   * plan, and the lock of the data directory keeps this plan up to date while the operator reviews
-   * it.
+   * Creates a plan with the given rows, one for each affected group, and an empty id. The id only
+   * serves to detect an outdated plan, and the lock of the data directory keeps this plan up to
+   * date while the operator reviews it.
    */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
     return new RecoveryPlan("", List.of(), rows.toList());

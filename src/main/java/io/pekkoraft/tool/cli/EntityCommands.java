@@ -29,9 +29,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The subcommands of {@code ctl} that list the entities in the event store and print their events,
- * snapshots and durable states. This class also contains the base classes for other commands that
- * work on entities.
+ * The subcommands of {@code ctl} that list the entities in the event store (this library's
+ * replicated storage for Pekko Persistence) and print their events, snapshots and durable states.
+ * This class also contains the base classes for other commands that work on entities.
  *
  * <p>A namespace separates the persistence ids and tags of one tenant from those of other tenants.
  * The commands use the default namespace unless {@code --namespace} is given.

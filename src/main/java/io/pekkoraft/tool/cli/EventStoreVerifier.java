@@ -21,9 +21,10 @@ import java.util.Optional;
  * DataVerifier}. It first verifies the files of all replicas, and then compares each replica with
  * the Raft journal and snapshot of its peer.
  *
- * <p>A replica applies numbered batches of writes from its Raft log. The comparison detects, for
- * example, a database that ends at batch 90 although the peer's snapshot (a checkpoint of the
- * database) includes batch 100.
+ * <p>The event store is the replicated storage for the application's Pekko Persistence data. A
+ * replica is one Raft peer's RocksDB database with a copy of that data. It applies numbered batches
+ * of writes from its Raft log. The comparison detects, for example, a database that ends at batch
+ * 90 although the peer's snapshot (a checkpoint of the database) includes batch 100.
  */
 final class EventStoreVerifier {
   private static final long MEMORY_BYTES = 16 << 20;

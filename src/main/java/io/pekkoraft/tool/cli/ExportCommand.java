@@ -38,9 +38,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code ctl export} command, which writes the content of the event store as JSON Lines. The
- * command downloads a backup of the event store into a temporary directory, opens the databases
- * there, and writes their content. The nodes only send files, as they do for any backup.
+ * The {@code ctl export} command, which writes the content of the event store (this library's
+ * replicated storage for Pekko Persistence) as JSON Lines. The command downloads a backup of the
+ * event store into a temporary directory, opens the databases there, and writes their content. The
+ * nodes only send files, as they do for any backup.
  */
 @Command(
     name = "export",
@@ -55,9 +56,9 @@ import picocli.CommandLine.Parameters;
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /**
-   * The request timeout. It is longer than the time that the node waits for its groups and for a
-   * consistent cut (the state of all groups at one instant), so that the node's more specific error
-   * arrives first.
+   * The request timeout. It is longer than the time that the node waits for the event store's Raft
+   * groups and for a consistent cut (the state of all groups at one instant), so that the node's
+   * more specific error arrives first.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code migrate from-cassandra} command, which copies the tables of
- * pekko-persistence-cassandra into the replicated journal.
+ * pekko-persistence-cassandra into the replicated journal (this library's Pekko Persistence
+ * plugin).
  */
 @Command(
     name = "from-cassandra",

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The {@code migrate from-export} command, which copies a JSON Lines file in the format of {@code
- * ctl export} into the replicated journal.
+ * ctl export} into the replicated journal (this library's Pekko Persistence plugin).
  */
 @Command(
     name = "from-export",

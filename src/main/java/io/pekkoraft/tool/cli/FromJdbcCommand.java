@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code migrate from-jdbc} command, which copies the tables of pekko-persistence-jdbc into the
- * replicated journal.
+ * replicated journal (this library's Pekko Persistence plugin).
  */
 @Command(
     name = "from-jdbc",

@@ -27,8 +27,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The base class of the {@code migrate from-*} commands, which copy a {@link MigrationSource} into
- * the replicated journal. A subclass opens the source. This class starts a node, checks that the
- * source can be copied, runs the copy, and reports the differences.
+ * the replicated journal (this library's Pekko Persistence plugin). A subclass opens the source.
+ * This class starts a node, checks that the source can be copied, runs the copy, and reports the
+ * differences.
  */
 abstract class ImportCommand extends MigrateCommand.Copy {
   @Option(
@@ -87,7 +88,8 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   }
 
   final String run(MigrationSource source, RaftStorage journal, boolean isFinal) {
-    // A later pass may check only new rows, so it must keep the findings of the earlier passes.
+    // Append to the report file instead of overwriting it. One command may copy several times, and
+    // a later copy may check only the new rows, so it would not report the earlier findings again.
     try (var report =
         new PrintWriter(
             reportFile == null

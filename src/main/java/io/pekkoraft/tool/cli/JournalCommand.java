@@ -9,7 +9,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The {@code journal} command, whose subcommands verify, dump and convert the data directory of a
- * stopped node.
+ * stopped node. The command is named after the write-ahead log in that directory, in which the
+ * node's Raft peers store their terms, votes and logs.
  */
 @Command(
     name = "journal",

@@ -17,8 +17,9 @@ import java.util.Optional;
 
 /**
  * Replays the journal events of one peer without starting the peer, and checks them with the same
- * rules as the peer's own recovery. {@link DataVerifier} uses one instance for each peer. The
- * payloads of the log entries are neither validated nor kept in memory.
+ * rules as the peer's own recovery. The events record the changes of the peer's term, vote and Raft
+ * log. {@link DataVerifier} uses one instance for each peer. The payloads of the log entries are
+ * neither validated nor kept in memory.
  */
 final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();

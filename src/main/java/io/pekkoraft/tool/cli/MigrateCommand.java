@@ -22,9 +22,10 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code migrate} command, whose subcommands copy an application's data between another journal
- * and the replicated journal. A subcommand starts a node with the application's configuration, in
- * place of one of the application's nodes. In a cluster, the other nodes run {@code migrate serve}
- * in the meantime, so that the replicas are available.
+ * and the replicated journal (this library's Pekko Persistence plugin). A subcommand starts a node
+ * with the application's configuration, in place of one of the application's nodes. In a cluster,
+ * the other nodes run {@code migrate serve} in the meantime, so that the replicated journal's
+ * replicas on those nodes are available.
  */
 @Command(
     name = "migrate",

@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The subcommands of {@code ctl} that show and control projections and their views. A view is a
- * read model that is stored in the event store, and consists of the tables that the projection of
- * the same name fills. An instance is the part of a projection that has one {@code ProjectionId}
- * and its own offset.
+ * read model that is stored in the event store (this library's replicated storage for Pekko
+ * Persistence), and consists of the tables that the projection of the same name fills. An instance
+ * is the part of a projection that has one {@code ProjectionId} and its own offset.
  */
 final class ProjectionCommands {
   private static final String PATH = "/raft/projections";

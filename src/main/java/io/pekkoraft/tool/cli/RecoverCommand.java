@@ -23,9 +23,9 @@ import picocli.CommandLine.Parameters;
  * quorum. Acknowledged writes may be lost, so the command first prints its plan and the possible
  * loss, and asks for confirmation.
  *
- * <p>For the event store, the command asks a running node to plan and carry out the recovery. With
- * {@code --data}, the command instead edits the data directory of a stopped node (see {@link
- * DirectoryRecovery}).
+ * <p>For the event store (this library's replicated storage for Pekko Persistence), the command
+ * asks a running node to plan and carry out the recovery. With {@code --data}, the command instead
+ * edits the data directory of a stopped node (see {@link DirectoryRecovery}).
  */
 @Command(
     name = "recover",

@@ -14,8 +14,9 @@ import java.util.Optional;
 
 /**
  * Reconstructs the usable part of a peer's Raft log from a damaged journal, for {@code recover
- * --salvage-to}. The usable entries start after an intact snapshot, or at the beginning of the log,
- * and stop at the first journal event that was lost.
+ * --salvage-to}. The journal is the node's write-ahead log, in which each change of the peer's Raft
+ * log is stored as an event. The usable entries start after an intact snapshot, or at the beginning
+ * of the log, and stop at the first journal event that was lost.
  *
  * <p>A lost event may have replaced entries (§5.3), so the entries that were appended after it are
  * not used even if their indexes fit. For example, if entries 1 to 10 are followed by a corrupt

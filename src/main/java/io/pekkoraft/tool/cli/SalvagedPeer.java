@@ -101,7 +101,8 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
    * former group is known to have used.
    */
   void writeLogTo(OfflineNode node) {
-    // Use the new group's id as the former group's id as well, because the journal event that
+    // The new identity is derived from the peer's former identity, which includes the id of its
+    // former group. Use the new group's id for that former id too, because the journal event that
     // contains the real former id may have been lost.
     var id = NewGroup.randomId();
     var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);

@@ -16,7 +16,8 @@ import picocli.CommandLine.Parameters;
 /**
  * The subcommands of {@code ctl} that let a projection continue without processing certain events.
  * The command {@code skip} skips the event on which a projection instance fails, {@code skipped}
- * lists the skipped events, and {@code set-offset} moves an instance to another offset.
+ * lists the skipped events, and {@code set-offset} moves an instance to another offset. An instance
+ * is the part of a projection that has one {@code ProjectionId} and its own offset.
  */
 final class SkipCommands {
   private SkipCommands() {}

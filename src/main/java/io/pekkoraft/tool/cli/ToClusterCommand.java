@@ -26,10 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code journal to-cluster} command, which converts an event store that ran in a single JVM
- * into the data directories of a new Pekko Cluster. The command starts a temporary node on the
- * stopped application's data directory, takes a backup, and restores that backup into the new
- * directories.
+ * The {@code journal to-cluster} command, which converts an event store (this library's storage for
+ * Pekko Persistence) that ran in a single JVM into the data directories of a new Pekko Cluster. The
+ * command starts a temporary node on the stopped application's data directory, takes a backup, and
+ * restores that backup into the new directories.
  */
 @Command(
     name = "to-cluster",

@@ -16,8 +16,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code migrate to-jdbc} command, which copies the replicated journal into the tables of
- * pekko-persistence-jdbc and translates the offsets of projections.
+ * The {@code migrate to-jdbc} command, which copies the replicated journal (this library's Pekko
+ * Persistence plugin) into the tables of pekko-persistence-jdbc and translates the offsets of
+ * projections.
  */
 @Command(
     name = "to-jdbc",

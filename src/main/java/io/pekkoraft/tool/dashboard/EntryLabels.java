@@ -57,7 +57,8 @@ final class EntryLabels {
     try {
       return labelOf.apply(codec.decode(entry.payload())).map(EntryLabels::printable);
     } catch (RuntimeException e) {
-      // Show no label, because another version of the application may have written the command.
+      // Show no label for a command that cannot be decoded or labeled. This can happen if another
+      // version of the application has written the command.
       return Optional.empty();
     }
   }

@@ -31,7 +31,8 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
 
   /**
    * The maximum length of a value that is included in a published {@link Change}. Longer values are
-   * omitted, because a few of them would fill the buffer that all watches share.
+   * omitted, because a few of them would fill the buffer of recent changes from which all
+   * subscribers are served.
    */
   static final int MAX_PUBLISHED_LENGTH = 64 * 1024;
 

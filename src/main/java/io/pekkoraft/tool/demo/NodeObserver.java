@@ -30,8 +30,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * Tracks the Raft role and the Cluster Sharding shards of one node of the ticket office demo, so
  * that the demo's web page can display them. The observer outlives restarts of the node, so the
  * history of roles includes the periods in which the node was down. The role, term and commit index
- * are those of the node's peer in Raft group number 0 of the replicated journal. This class is
- * thread-safe.
+ * are those of the node's peer in the first (number 0) of the Raft groups that store the demo's
+ * events. This class is thread-safe.
  */
 final class NodeObserver {
   private static final String GROUP = GroupLayout.NAME_PREFIX + 0;

@@ -13,8 +13,9 @@ import java.util.Set;
  * One piece of the data that is stored under a persistence id, such as an event, a snapshot or a
  * durable state.
  *
- * <p>Every source of a migration converts its rows to these items, so the code that checks and
- * writes the data exists only once. Payloads remain serialized.
+ * <p>A migration copies data between another journal and the event store (this library's replicated
+ * storage for Pekko Persistence). Every source of a migration converts its rows to these items, so
+ * the code that checks and writes the data exists only once. Payloads remain serialized.
  *
  * <p>When all items of an id are read in one stream, as by {@link RaftStorage#read}, they have this
  * order: the deletion, the events from oldest to newest, the snapshots from newest to oldest, and
@@ -127,7 +128,8 @@ public sealed interface EntityItem {
    * item precedes the entity's events. The offset of its {@link SourceRow} may be 0.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
-   * @param erasedAt the sequence number that the last deletion of the whole entity used up, or 0
+   * @param erasedAt the sequence number that the last deletion of the whole entity used up, or 0 if
+   *     there was no such deletion
    * @param exists false if the whole entity has been deleted and not written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */

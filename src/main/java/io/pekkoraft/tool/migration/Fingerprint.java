@@ -7,9 +7,11 @@ import java.util.List;
 
 /**
  * A compact summary of the rows (events, snapshots and durable state) of one persistence id. An
- * import can be run repeatedly while the old application is still writing. By comparing
- * fingerprints, a run detects which ids have changed since the previous run, without keeping or
- * comparing the rows themselves. Inserting, updating or deleting a row changes the fingerprint.
+ * import, which copies another journal into the event store (this library's replicated storage for
+ * Pekko Persistence), can be run repeatedly while the old application is still writing. By
+ * comparing fingerprints, a run detects which ids have changed since the previous run, without
+ * keeping or comparing the rows themselves. Inserting, updating or deleting a row changes the
+ * fingerprint.
  *
  * <p>The hashes of the rows are summed rather than chained, so a database can compute the sum in
  * any order, and fingerprints can be added. For example, the fingerprint of the events 1 to 100

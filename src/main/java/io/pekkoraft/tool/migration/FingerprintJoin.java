@@ -9,8 +9,10 @@ import java.util.function.Predicate;
 
 /**
  * Pairs the {@link Fingerprint} that each persistence id has in the source of an import with the
- * fingerprint that the id has in the target. Each pair is emitted as an {@link IdChange}, from
- * which {@link ImportPlan} decides what to copy.
+ * fingerprint that the id has in the target. An import copies another journal (the source) into
+ * this library's event store (the target), and a fingerprint is a compact summary of an id's rows
+ * that changes when the rows change. Each pair is emitted as an {@link IdChange}, from which {@link
+ * ImportPlan} decides what to copy.
  *
  * <p>Looking up each id on disk would lengthen the final run of the import, during which the
  * application is stopped. Because both sides are sorted by id, this class performs a merge join

@@ -8,8 +8,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * An on-disk map from persistence ids to their {@link Fingerprint}s. An import uses such maps to
- * record what it has copied and what it must remove from the target. This class is thread-safe.
+ * An on-disk map from persistence ids to their {@link Fingerprint}s, which are compact summaries of
+ * their stored rows. A {@link JournalImport} uses such maps to record what it has copied from
+ * another journal, and what it must remove from the event store into which it copies. This class is
+ * thread-safe.
  */
 record FingerprintTable(DiskTables.Table table) {
   record OfId(String id, Fingerprint value) {}

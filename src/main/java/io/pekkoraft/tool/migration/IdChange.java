@@ -7,9 +7,11 @@ import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.util.List;
 
 /**
- * The fingerprints that one persistence id has in the target and in the source of an import. Their
- * difference determines which rows must be copied. A side that does not contain the id has {@link
- * Fingerprint#NONE}.
+ * The fingerprints that one persistence id has in the target and in the source of a {@link
+ * JournalImport}, which copies another journal (the source) into this library's event store (the
+ * target). A fingerprint is a compact summary of the id's rows: its events, snapshots and durable
+ * state. The difference between the two fingerprints determines which rows must be copied. A side
+ * that does not contain the id has {@link Fingerprint#NONE}.
  *
  * @param inTarget the fingerprint of the rows in the target. Once the {@link ImportPlan} is
  *     complete, it covers only the rows that the target will keep

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Records what the earlier runs of a {@link JournalImport} have copied, so that a later run copies
- * only the changes. The log is stored on the disk of the node that performs the copy. If the log is
- * lost, everything is copied again.
+ * Records what the earlier runs of a {@link JournalImport} have copied from another journal (the
+ * source) into the event store (the target), so that a later run copies only the changes. The log
+ * is stored on the disk of the node that performs the copy. If the log is lost, everything is
+ * copied again.
  *
  * <p>The log describes one particular target in one particular state, and would be wrong for an
  * event store that has since been replaced or written to. To detect this case, an unfinished import
@@ -22,8 +23,9 @@ import java.util.UUID;
  * @param source the {@link MigrationSource#identity} of the journal that is being copied
  * @param server the {@link MigrationSource#server} from which the current run reads
  * @param isEndInDoubt true if the previous run appears to have been killed immediately after it
- *     removed the mark, before it could record the final offsets. The unrecorded write could also
- *     have come from an application, so the current run must not change any persistence id
+ *     removed the mark, before it could record the final offsets. The offsets then show a write
+ *     that the log has not recorded. That write is probably the removal of the mark, but it could
+ *     also have come from an application, so the current run must not change any persistence id
  */
 record ImportLog(
     DiskTables store, String mark, String source, String server, boolean isEndInDoubt) {

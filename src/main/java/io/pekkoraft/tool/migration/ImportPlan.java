@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 
 /**
  * Decides, for each persistence id, what one run of a {@link JournalImport} must remove from the
- * target and copy from the source. Making a plan changes neither side, so it also serves as the dry
- * run.
+ * target (the event store) and copy from the source (another journal). Making a plan changes
+ * neither side, so it also serves as the dry run.
  *
- * <p>Planning has two steps. The first step compares the {@link Fingerprint}s of both sides to find
- * the ids that differ. For these ids, the second step reads only the rows that follow the rows
- * already copied. If the fingerprint of the new rows plus the target's fingerprint equals the
- * source's fingerprint, the rows already copied are still valid.
+ * <p>Planning has two steps. The first step compares the {@link Fingerprint}s (compact summaries of
+ * each id's rows) of both sides to find the ids that differ. For these ids, the second step reads
+ * only the rows that follow the rows already copied. If the fingerprint of the new rows plus the
+ * target's fingerprint equals the source's fingerprint, the rows already copied are still valid.
  *
  * <pre>
  * change in the source since the last run   the run removes    and then copies
@@ -101,9 +101,9 @@ final class ImportPlan {
   }
 
   /**
-   * Returns the fingerprints of the target's ids that match their entries in the import log. All
-   * other ids of the target, such as the ids that an interrupted run was writing, are scheduled for
-   * removal.
+   * Returns the fingerprints of the target's ids that match their entries in the {@link ImportLog},
+   * which records what earlier runs have copied. All other ids of the target, such as the ids that
+   * an interrupted run was writing, are scheduled for removal.
    */
   private FingerprintTable listTarget(RaftStorage target, ImportLog log, DiskTables tables) {
     var known = new FingerprintTable(tables.table("held"));

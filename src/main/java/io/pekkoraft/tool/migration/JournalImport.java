@@ -21,8 +21,9 @@ import org.apache.pekko.Done;
  * Copying only the rows above the highest offset copied so far would lose data, because a
  * transaction may commit a lower offset later, and a deletion leaves no row to find.
  *
- * <p>Instead, the {@link ImportLog} keeps a {@link Fingerprint} of the rows that were copied for
- * each persistence id, and each run compares it with the id's fingerprint in the source:
+ * <p>Instead, the {@link ImportLog} keeps a {@link Fingerprint} (a compact summary) of the rows
+ * that were copied for each persistence id, and each run compares it with the id's fingerprint in
+ * the source:
  *
  * <ol>
  *   <li>{@link #plan} finds the ids that differ, and validates their rows. See {@link ImportPlan}.
@@ -235,7 +236,9 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
-          // Save now too, in case the process is killed before the next save.
+          // Save the offsets before removing the mark as well as afterward. If the process is
+          // killed right after the removal, the next run compares the target with these offsets,
+          // and so recognizes that the removal may have been the only write since.
           log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());

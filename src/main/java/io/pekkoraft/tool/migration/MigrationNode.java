@@ -22,7 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node that a migration command starts in place of one of the application's nodes. It runs the
- * event store's replicas in that node's data directory, but none of the application's code.
+ * event store's replicas in that node's data directory, but none of the application's code. The
+ * event store is this library's replicated storage for Pekko Persistence, and a migration copies
+ * data between it and another journal.
  *
  * <p>The copied data must reach the replicas in the application's data directories before any
  * entity recovers from them. The command therefore starts its own actor system, and adopts from the
@@ -52,7 +54,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
 
   /**
    * Starts a node like {@link #start}, except that the node accepts a data directory with an
-   * unfinished import, and forms a cluster only with other nodes that were started by this method.
+   * unfinished import (a partial copy of another journal), and forms a cluster only with other
+   * nodes that were started by this method.
    */
   public static MigrationNode startForCopy(Config application) {
     var settings = settingsFor(application);
@@ -96,8 +99,9 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }
-    // Override the request timeout of Reliable Delivery, which ReliableDeliveryCheck validates,
-    // because this node runs no producer.
+    // Set the request timeouts of Pekko's reliable delivery to zero, so that they pass
+    // ReliableDeliveryCheck, which fails the startup unless they are shorter than the journal's
+    // write timeout. The values have no other effect, because this node runs no producer.
     for (var queue : ReliableDeliveryCheck.QUEUES) {
       config = config.withValue(queue + ".request-timeout", ConfigValueFactory.fromAnyRef("0s"));
     }

@@ -126,8 +126,8 @@ public final class RaftStorage {
    * Returns the mark that identifies the unfinished import into this namespace, or empty if there
    * is no such import.
    *
-   * @throws IllegalStateException if this instance covers one namespace, and an import of an
-   *     export, which covers all namespaces, is unfinished
+   * @throws IllegalStateException if this instance covers one namespace, and an import from a file
+   *     written by {@code ctl export}, which covers all namespaces, is unfinished
    */
   public Optional<String> mark() {
     CopyFailures.require(
@@ -176,7 +176,8 @@ public final class RaftStorage {
   /**
    * Returns true if the removal of the mark may have been the only write since {@link #lastOffsets}
    * returned {@code earlierOffsets}. This is the case if exactly one Raft group has a new last
-   * offset, and that offset belongs to the slice in which the mark is stored.
+   * offset, and that offset belongs to the slice (one of Pekko's 1024 partitions of the persistence
+   * ids) in which the mark is stored.
    */
   boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
     var now = lastOffsets();

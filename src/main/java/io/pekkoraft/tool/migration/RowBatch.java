@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Buffers the rows that an import copies into the event store, and writes the rows of all buffered
- * persistence ids concurrently, so that the writes share Raft commits. All rows of a batch must
- * belong to the same part (events, snapshots or durable state).
+ * Buffers the rows that a {@link JournalImport} copies from another journal into the event store,
+ * and writes the rows of all buffered persistence ids concurrently, so that the writes share Raft
+ * commits. All rows of a batch must belong to the same part (events, snapshots or durable state).
  */
 final class RowBatch {
   private static final int MAX_BYTES = 512 << 10;

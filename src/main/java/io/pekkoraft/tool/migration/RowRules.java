@@ -4,9 +4,10 @@ import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 
 /**
- * The rules that the rows of any migration source must satisfy, together with the options by which
- * the operator has accepted exceptions. For example, a value must not exceed the event store's size
- * limit, and the offsets of an entity's events must ascend.
+ * The rules that the rows of another journal (a {@link MigrationSource}) must satisfy to be copied
+ * into the event store, together with the options by which the operator has accepted exceptions.
+ * For example, a value must not exceed the event store's size limit, and the offsets of an entity's
+ * events must ascend.
  *
  * <p>The rules are checked before the first write. Otherwise a copy could fail after hours, or
  * could store a history from which an entity recovers a different state than in the source.

@@ -4,8 +4,9 @@ import java.util.function.Consumer;
 
 /**
  * A migration source that only has to list all its rows, in any order. Such a source is read
- * completely in each run of an import. A {@link RowSpool} sorts and validates the rows, and
- * computes the fingerprints with which the import finds what has changed since the previous run.
+ * completely in each run of a {@link JournalImport}. A {@link RowSpool} sorts and validates the
+ * rows, and computes the {@link Fingerprint}s (compact summaries of each persistence id's rows)
+ * with which the import finds what has changed since the previous run.
  */
 public interface RowSource extends MigrationSource {
   /**
@@ -16,8 +17,8 @@ public interface RowSource extends MigrationSource {
 
   /**
    * Returns true if an application may write to the source during the import. In that case, the
-   * final run reads the source a second time, with a new {@link ScanContext}, and fails if the rows
-   * differ.
+   * final run of the import, for which the application must be stopped, reads the source a second
+   * time, with a new {@link ScanContext}, and fails if the rows differ.
    */
   default boolean mayChange() {
     return true;
@@ -33,8 +34,8 @@ public interface RowSource extends MigrationSource {
 
   /**
    * Returns true if the rows come from an event store of this library. The persistence ids are then
-   * qualified with their namespaces, and the offsets may exceed 2^53, which is the limit for
-   * offsets from other journals.
+   * qualified with their namespaces (which separate tenants), and the offsets may exceed 2^53,
+   * which is the limit for offsets from other journals.
    */
   default boolean hasNativeOffsets() {
     return false;

@@ -16,14 +16,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
- * Lets an import read a {@link RowSource} by persistence id, although such a source can only list
- * all its rows, in any order.
+ * Lets a {@link JournalImport}, which copies another journal into the event store, read a {@link
+ * RowSource} by persistence id, although such a source can only list all its rows, in any order.
  *
  * <p>The scan writes each row to a table on disk that is sorted by persistence id, part (events,
  * snapshots or durable state) and sequence number. A single pass over this table then sees each row
  * next to its neighbors, which is enough to check the {@link RowRules} and to compute the {@link
- * Fingerprint}s. The copy reads from the same table, so it stores exactly the rows that were
- * checked. The cost is disk space for a second copy of the data.
+ * Fingerprint}s, the summaries with which the import detects changed ids. The copy reads from the
+ * same table, so it stores exactly the rows that were checked. The cost is disk space for a second
+ * copy of the data.
  */
 final class RowSpool implements SourceIndex {
   private final RowSource source;
@@ -104,8 +105,9 @@ final class RowSpool implements SourceIndex {
   }
 
   /**
-   * Validates one row, and reports any problem to the findings. The scan calls this method in
-   * sorted order for each row that will be copied, except for {@link EntityItem.Head} rows.
+   * Validates one row, and reports any problem to the {@link SourceFindings}. The scan calls this
+   * method in sorted order for each row that will be copied, except for {@link EntityItem.Head}
+   * rows.
    *
    * @param successor the next row of the same persistence id and part, if there is one
    */

@@ -7,13 +7,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * Provides what a migration source needs during one scan of its rows: the rules to check, the
- * findings to which it reports problems, and temporary tables on disk for sorting. This class is
- * thread-safe.
+ * Provides what a {@link MigrationSource} (another journal that is being copied) needs during one
+ * scan of its rows: the rules to check, the findings to which it reports problems, and temporary
+ * tables on disk for sorting. This class is thread-safe.
  *
- * <p>The final run of an import may scan the source a second time, to verify that the source has
- * not changed. The second scan uses a separate context, so that it starts with empty tables and
- * does not report the same findings again.
+ * <p>A {@link JournalImport} may run several times while the old application is still writing to
+ * the source. Its final run, for which that application is stopped, may scan the source a second
+ * time, to verify that the source has not changed. The second scan uses a separate context, so that
+ * it starts with empty tables and does not report the same findings again.
  */
 public final class ScanContext {
   private static final AtomicLong COUNT = new AtomicLong();
@@ -29,7 +30,7 @@ public final class ScanContext {
 
   /**
    * Converts a persistence id of the source to the id that the target stores, which includes the
-   * namespace.
+   * namespace (the name that separates one tenant from the others).
    */
   private final UnaryOperator<String> qualify;
 

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Reads a {@link MigrationSource} by persistence id during one run of an import. The import first
- * scans the {@link Fingerprint}s of all ids, and then reads only the rows that are missing from the
- * target.
+ * Reads a {@link MigrationSource} by persistence id during one run of a {@link JournalImport},
+ * which copies that source into the event store (the target). The import first scans the {@link
+ * Fingerprint}s of all ids, which are compact summaries of their rows, and then reads only the rows
+ * that are missing from the target.
  *
  * <p>A source whose database can compute the fingerprints implements this interface directly. All
  * other sources use a {@link RowSpool}. Implementations must be thread-safe.

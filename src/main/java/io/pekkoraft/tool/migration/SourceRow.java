@@ -4,8 +4,9 @@ package io.pekkoraft.tool.migration;
  * One row that a migration copies: an item, such as an event or a snapshot, with its persistence id
  * and its offset.
  *
- * @param id the persistence id. It is qualified with its namespace only if the target covers {@link
- *     RaftStorage#ofAllNamespaces all namespaces}
+ * @param id the persistence id. It is qualified with its namespace (the name that separates one
+ *     tenant from the others) only if the target covers {@link RaftStorage#ofAllNamespaces all
+ *     namespaces}
  * @param item the content of the row. An {@link EntityItem.Deletion} stands for an event that is
  *     marked as deleted. If the deletion precedes the id's first event, it prevents the sequence
  *     numbers up to its own from being reused. If it is between two events, it is only a gap in the

@@ -49,8 +49,9 @@ final class ClusterEnvironment implements DowningEnvironment {
   private final Map<String, Address> parsedAddresses = new WeakHashMap<>();
 
   /**
-   * Creates the environment, which starts to listen for lease messages once the placement has
-   * started.
+   * Creates the environment, which starts to listen for lease messages once this node's {@code
+   * ClusterPlacement} has started. That component runs the node's replicas and provides access to
+   * the transport.
    *
    * @param inbox the callback that receives the serialized lease messages for this node. It may be
    *     called on any thread

@@ -14,9 +14,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The actor of {@link QuorumDowningProvider}. It drives this node's {@link DowningNode}, which
- * decides when cluster members are downed, by passing it timer ticks and incoming lease messages.
- * The actor runs for as long as Pekko Cluster runs, on Pekko's internal dispatcher. It is a classic
- * actor, because a downing provider must supply {@code Props}.
+ * decides when cluster members are downed, by passing it timer ticks and incoming lease messages,
+ * with which the members renew their right to stay in the cluster. The actor runs for as long as
+ * Pekko Cluster runs, on Pekko's internal dispatcher. It is a classic actor, because a downing
+ * provider must supply {@code Props}.
  */
 public final class DowningActor extends AbstractActorWithTimers {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);

@@ -12,15 +12,15 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Prevents a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
- * before the placement has started.
+ * before the library's placement layer, which assigns replicas to nodes, has started.
  *
  * <p>Pekko's first seed node forms a new cluster if no other seed node responds. If that node
  * restarts during a network partition, there would be two clusters, and an entity could run in
- * both. With this library's downing provider, the placement (the component that assigns replicas to
- * nodes) decides instead when a cluster is formed. This class therefore makes the first seed node
- * only join the other seed nodes. It also restricts Cluster Bootstrap to joining if the node has
- * saved a placement table in an earlier run. With a different downing provider, this class does
- * nothing.
+ * both. With this library's downing provider, the placement layer decides instead when a cluster is
+ * formed. This class therefore makes the first seed node only join the other seed nodes. It also
+ * restricts Cluster Bootstrap to joining if the node has saved a placement table (the record of
+ * which nodes hold the replicas) in an earlier run, because that shows that the node has already
+ * belonged to a cluster. With a different downing provider, this class does nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}
@@ -56,9 +56,9 @@ public final class RejoinGuard {
   }
 
   /**
-   * Returns true if the placement, instead of Pekko, decides when this node forms a new cluster.
-   * That is the case on a cluster node that uses this library's downing provider, unless it runs
-   * with Pekko's persistence plugins for tests.
+   * Returns true if the placement layer, instead of Pekko, decides when this node forms a new
+   * cluster. That is the case on a cluster node that uses this library's downing provider, unless
+   * it runs with Pekko's persistence plugins for tests.
    */
   static boolean isDecidedByQuorum(ActorSystem<?> system) {
     return Placement.isClusterNode(system)

@@ -110,7 +110,7 @@ final class ClusterMachineGroups implements MachineGroups {
 
   /**
    * Returns the latest reports of this node and of the reachable nodes that share its placement
-   * table.
+   * table (the record of which nodes hold the replicas of each group).
    */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());

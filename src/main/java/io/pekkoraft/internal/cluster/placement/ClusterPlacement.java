@@ -48,6 +48,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>This class creates and connects the components. The {@link PlacementActor} does the work on
  * each node and publishes its state in a {@link KnownPlacement}, from which most methods of this
  * class read.
+ *
+ * <p>An event group is a Raft group that stores a share of the event store's entities, and a
+ * machine group is a Raft group that runs a state machine of the application.
  */
 public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;

@@ -20,7 +20,8 @@ import org.apache.pekko.pattern.StatusReply;
  * on another. The lookup works while the replica's group has no leader.
  *
  * <p>{@link RecoveryOperations} puts this time into the plan for a loss-of-quorum recovery, so that
- * the operator can see how recent the data of the surviving replica is.
+ * the operator can see how recent the data of the surviving replica is. Such a recovery lets a
+ * group that has permanently lost its quorum continue from one replica.
  */
 record LastWrites(
     ActorSystem<?> system, RaftNode node, Function<PeerDetails, Optional<Long>> timeOf) {

@@ -41,8 +41,9 @@ import org.slf4j.LoggerFactory;
  * group (a Raft group that runs one of the application's state machines) has a single replica in
  * this actor system.
  *
- * <p>Although there are no nodes to choose from, the groups are listed in the placement table. A
- * backup uses that list to find all groups, and a restore can then place them on a cluster.
+ * <p>Although there are no nodes to choose from, the groups are listed in the placement table,
+ * which in a cluster records the nodes that hold the replicas of each group. A backup uses that
+ * list to find all groups, and a restore can then place them on a cluster.
  */
 final class LocalMachineGroups implements MachineGroups {
   private static final Logger LOG = LoggerFactory.getLogger(LocalMachineGroups.class);
@@ -64,7 +65,8 @@ final class LocalMachineGroups implements MachineGroups {
    * Creates the machine groups of this actor system. No group starts before the placement table is
    * available.
    *
-   * @param stored completes with the placement table once the placement group has stored it
+   * @param stored completes with the placement table once the placement group (the Raft group that
+   *     replicates the table) has stored it
    */
   LocalMachineGroups(
       ActorSystem<?> system,

@@ -38,6 +38,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>The placement group (the Raft group that stores the {@link PlacementTable}) still runs, but
  * its table assigns no replicas to nodes. The table only records the number of event groups, the
  * active format version and the machine groups.
+ *
+ * <p>An event group is a Raft group that stores a share of the event store's entities, and a
+ * machine group is a Raft group that runs a state machine of the application. The active format
+ * version is the version of the formats in which the library writes its data.
  */
 public final class LocalPlacement implements Placement {
 

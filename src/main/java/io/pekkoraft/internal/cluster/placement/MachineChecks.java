@@ -13,7 +13,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The argument checks and error messages that both implementations of {@link MachineGroups} share,
- * so that an application sees the same errors with and without a cluster.
+ * so that an application sees the same errors with and without a cluster. A machine group is a Raft
+ * group that runs one of the application's state machines on nodes that the library chooses.
  */
 final class MachineChecks {
   private static final String RESERVED_PREFIX = "raft-";

@@ -13,13 +13,15 @@ import java.util.function.Supplier;
 
 /**
  * One node's access to the machine groups. A machine group is a Raft group that runs one of the
- * application's state machines (a "machine") on nodes that the library chooses. This interface
- * backs the public {@code ClusterRaft} API, which describes the operations in detail. Thread-safe.
+ * application's state machines (a "machine") on nodes that the library chooses. The library records
+ * its choice in the placement table, which is stored by a separate Raft group, the placement group.
+ * This interface backs the public {@code ClusterRaft} API, which describes the operations in
+ * detail. Thread-safe.
  */
 public interface MachineGroups {
   /**
    * Registers a state machine on this node, and returns the client of its group. The node runs a
-   * replica of the group if the placement assigns one to it. This method may block.
+   * replica of the group if the placement table assigns a replica to it. This method may block.
    */
   RaftGroup init(String name, Supplier<? extends StateMachine<?>> machine, RaftSettings settings);
 

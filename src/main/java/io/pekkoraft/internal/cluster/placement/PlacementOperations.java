@@ -40,8 +40,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * cluster, such as draining a node or changing the number of replicas. They can be called on any
  * node.
  *
- * <p>A change only updates the placement table, which the placement group replicates. The placement
- * driver, which runs on the leader of that group, then moves the replicas in the background.
+ * <p>A change only updates the placement table, which records the nodes that hold the replicas of
+ * each group. A Raft group called the placement group replicates the table. The placement driver,
+ * which runs on the leader of that group, then moves the replicas in the background.
+ *
+ * <p>An event group is a Raft group that stores a share of the event store's entities, and a
+ * machine group is a Raft group that runs a state machine of the application.
  */
 public final class PlacementOperations {
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);

@@ -24,12 +24,15 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
  * The Pekko serializer for the commands and the state of the placement group, and for the gossip
- * with which the nodes exchange their reports and the placement table. The format is JSON.
+ * with which the nodes exchange their reports and the placement table. The format is JSON. The
+ * placement table records which nodes hold the replicas of each Raft group, and the placement group
+ * is the Raft group that stores this table.
  *
  * <p>Deserialization rejects a placement table whose format version is newer than this release
- * supports. Otherwise this node would drop the unknown fields when it writes the table back, as the
- * placement driver or into a snapshot. Only a gossip message may carry such a table, because that
- * is how a node with an older release learns that it has to stop.
+ * supports. Otherwise this node would drop the unknown fields when it writes the table back, either
+ * into a snapshot, or while it runs the placement driver (the actor that updates the table to move
+ * replicas). Only a gossip message may carry such a table, because that is how a node with an older
+ * release learns that it has to stop.
  */
 public final class PlacementSerializer extends ManifestSerializer {
   private static final Map<String, Class<?>> TYPES =

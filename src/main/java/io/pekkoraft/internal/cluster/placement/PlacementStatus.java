@@ -7,7 +7,8 @@ import java.util.Optional;
  * A report for operators that shows which nodes hold the replicas of the groups, and which replicas
  * are being moved.
  *
- * @param version the version of the placement table, which increases with each change
+ * @param version the version of the placement table (the replicated record of which nodes hold the
+ *     replicas). The version increases with each change
  * @param paused true if an operator has paused the moving of replicas and leaders
  * @param replicas the number of replicas that each group should have
  * @param replicasToChange the total number of replicas that still have to be added or removed until
@@ -68,7 +69,8 @@ public record PlacementStatus(
    *     s3}
    * @param state the state of the directory
    * @param zone the zone of the node, or empty if no zone is configured
-   * @param replicas the number of replicas of event groups and machine groups in the directory
+   * @param replicas the number of replicas of event groups and machine groups (the Raft groups that
+   *     run the application's state machines) in the directory
    * @param leaders the number of these replicas that lead their groups
    * @param whyNoReplica an explanation for the operator if the directory is {@link State#UP} but
    *     has no replica, and otherwise empty

@@ -15,6 +15,10 @@ import java.util.function.Predicate;
  * <p>A node that can reach a majority of the data directories stays ready even if some event
  * groups, but not all, have no quorum. Otherwise a single group without a quorum would remove all
  * nodes from the load balancer, and so make the healthy groups unavailable too.
+ *
+ * <p>An event group is a Raft group that stores a share of the event store's entities, and a
+ * machine group is a Raft group that runs a state machine of the application. The placement group
+ * is the Raft group that records which nodes hold the replicas.
  */
 final class QuorumCondition {
   private QuorumCondition() {}

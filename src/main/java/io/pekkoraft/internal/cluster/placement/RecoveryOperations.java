@@ -36,6 +36,9 @@ import org.apache.pekko.Done;
  * re-created on other nodes. {@link #plan} and {@link #recover} perform a loss-of-quorum recovery:
  * each group that can no longer elect a leader continues from one surviving replica, which may lose
  * acknowledged writes.
+ *
+ * <p>The placement table records which nodes hold the replicas of each Raft group, and the
+ * placement group is the Raft group that stores this table.
  */
 public final class RecoveryOperations {
   /**
@@ -83,7 +86,7 @@ public final class RecoveryOperations {
 
   /**
    * Returns the numbers of the data directories that are unreachable both from this node and from
-   * every storing node that this node can reach.
+   * every node with a data directory that this node can reach.
    */
   private SortedSet<Integer> absentDataDirs(PlacementTable table) {
     var absent = new TreeSet<>(table.dataDirs().keySet());
@@ -164,8 +167,9 @@ public final class RecoveryOperations {
    * gossip.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // Reject the plan if a reachable node has a newer table. That table may already refer to other
-    // groups, which a recovery based on the older table would delete.
+    // Reject the plan if a reachable node has a newer table. That table may already refer to newer
+    // groups, such as groups that another recovery has created, which a recovery based on the older
+    // table would delete.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -207,7 +211,8 @@ public final class RecoveryOperations {
 
   /**
    * Asks all remaining nodes for their {@link OutdatedReplicas} of each group whose last recovery
-   * chose a founding member that is now lost. Returns the statuses of these replicas by group name.
+   * chose a founding member (the surviving replica from which the group continued) that is now
+   * lost. Returns the statuses of these replicas by group name.
    */
   private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
       PlacementTable table, Set<Integer> lost) {

@@ -11,9 +11,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file in which a {@link GroupDeletion} records its progress on this node. While the deletion
- * is unfinished, the file prevents the group's peers from starting. Afterwards the file remains,
- * and provides the {@link DeletedGroup} to a new group with the same name.
+ * The file in which a {@link GroupDeletion} records its progress on this node. A {@code
+ * GroupDeletion} deletes all data of one Raft group from the node. While the deletion is
+ * unfinished, the file prevents the group's peers from starting. Afterwards the file remains, and
+ * provides the {@link DeletedGroup} to a new group with the same name.
  *
  * <p>The methods block, and throw an {@link UncheckedIOException} if the disk fails.
  */
@@ -32,7 +33,8 @@ record DeletionMarker(String group, ChecksummedFile file) {
   }
 
   /**
-   * The information about a deleted group that a new group with the same name needs.
+   * The information about a deleted group that a new group with the same name needs, in order to
+   * ignore the remaining peers of the deleted group and to start above its terms and log indexes.
    *
    * @param id the id of the deleted group, whose peers may still run on other nodes; {@link
    *     GroupId#NONE} if no other node can run the group

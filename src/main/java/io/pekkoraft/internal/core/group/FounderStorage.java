@@ -6,9 +6,9 @@ import java.io.IOException;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The journal and the snapshot storage of a node that is not running. Restoring a backup creates
- * new Raft groups, and uses this interface to store their founding members (their initial peers) on
- * the node.
+ * The journal (which holds the terms, votes and logs of Raft peers) and the snapshot storage of a
+ * node that is not running. Restoring a backup creates new Raft groups, and uses this interface to
+ * store their founding members (their initial peers) on the node.
  *
  * <p>{@link OfflineNode} writes real files, and the simulator has its own implementation. The
  * methods block.

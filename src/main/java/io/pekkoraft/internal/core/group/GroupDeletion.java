@@ -29,12 +29,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>Erasing the peers one by one is not enough, for two reasons. First, after a crash during the
  * deletion, two remaining peers out of three would continue the old group. Second, a founding
- * member of a new group with the same name might contact a node that still runs the old group. The
- * member would conclude that it had lost its own disk, and would never bootstrap a group again.
+ * member (one of the initial peers) of a new group with the same name might contact a node that
+ * still runs the old group. The old group would know a peer with that id but with other data, so
+ * the member would conclude that it had lost its own disk, and would never bootstrap a group again.
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
  * starting until all data is erased. Afterwards, the marker provides new founding members with the
- * id of the group to ignore, and with the term and index above which the new group must start.
+ * id of the deleted group, which they must ignore, and with the term and index above which the new
+ * group must start.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;

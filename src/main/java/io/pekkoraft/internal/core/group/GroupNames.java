@@ -14,7 +14,8 @@ import org.apache.pekko.actor.typed.Extension;
  * whereas the library places a machine group on cluster nodes ({@code ClusterRaft}).
  *
  * <p>If two such groups had the same name, they would receive each other's requests, and the
- * placement of machine groups could delete the plain group's data. This class is thread-safe.
+ * library could delete the plain group's data when it removes the machine group from a node. This
+ * class is thread-safe.
  */
 public final class GroupNames implements Extension {
   private static final ExtensionKey<GroupNames> ID = new ExtensionKey<>(GroupNames::new);

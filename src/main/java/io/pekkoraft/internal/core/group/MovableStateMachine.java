@@ -9,8 +9,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * A state machine that keeps data on disk, and whose data the library can delete or reassign. The
  * data is deleted when the peer is moved off its node, and is reassigned when the group is replaced
- * by a new group after losing its quorum. The state machine of the event store's groups extends
- * this class.
+ * by a new group after losing its quorum. The state machine of the event store (this library's
+ * replicated Pekko Persistence journal)'s groups extends this class.
  */
 public abstract class MovableStateMachine<S> extends StateMachine<S> implements OnDiskStateMachine {
   /** Durably deletes the data of a stopped peer, if there is any. This method blocks. */

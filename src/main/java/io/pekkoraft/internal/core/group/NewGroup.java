@@ -31,7 +31,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 /**
  * Describes a Raft group that is bootstrapped from existing data, either by restoring a backup or
  * after the former group has permanently lost its quorum. Creates the snapshot and the journal
- * events with which the founding members start.
+ * events with which the founding members (the new group's initial peers) start.
  *
  * <p>The group has a new id, so no peer of the former group can take part in it. A founding member
  * belongs to the new group as soon as its journal contains the events from {@link #fromSnapshot} or

@@ -143,9 +143,12 @@ public final class PeerFactory {
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system),
-            // When the node is closed for writes, only the leader of a machine group rejects all
-            // commands. In an event group, the writer actor rejects client writes itself, because
-            // reads depend on the bookkeeping entries that it must still be able to propose.
+            // A node can be closed for writes, so that a standby cluster can take over (see
+            // WriteGate). Only the leader of a machine group (a group that ClusterRaft manages)
+            // then rejects all commands. In a group of the event store (the replicated Pekko
+            // Persistence journal), the actor that proposes the writes rejects client writes
+            // itself. That actor must still be able to propose its bookkeeping entries, because
+            // reads depend on them.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(

@@ -83,8 +83,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /**
    * For each group with a running local peer, the id of an earlier group of the same name that was
-   * deleted on this node, or {@link GroupId#NONE}. Only founding members report such an id; see
-   * {@link PeerNetwork#deletedGroup}.
+   * deleted on this node, or {@link GroupId#NONE}. Only founding members (the initial peers of a
+   * group) report such an id; see {@link PeerNetwork#deletedGroup}.
    */
   private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
 
@@ -155,8 +155,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Returns the gate that decides whether this node accepts writes to the event store and to the
-   * groups of {@code ClusterRaft}.
+   * Returns the gate that decides whether this node accepts writes to the event store (this
+   * library's replicated Pekko Persistence journal) and to the groups of {@code ClusterRaft}.
    */
   public WriteGate gate() {
     return gate;

@@ -145,7 +145,8 @@ public final class PeerStorage {
   /**
    * Checks that bootstrapping a group will not silently replace a lost group with an empty group.
    * After the journal has lost writes, a group that has lost all its events looks exactly like a
-   * new group. The check applies if all founding members use this node's embedded journal.
+   * new group. The check applies if all founding members (the group's initial peers) use this
+   * node's embedded journal.
    *
    * @throws IllegalStateException if no founding member has events, and the journal has detected a
    *     loss of writes that no operator has accepted

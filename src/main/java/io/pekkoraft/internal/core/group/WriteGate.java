@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Closes the replicated groups of one node for writes, so that a standby cluster can take over
- * without losing an acknowledged write. The gate applies to the groups of the event store (event
- * groups) and of {@code ClusterRaft} (machine groups). Reads are not blocked. This class is
- * thread-safe.
+ * Closes the replicated groups of one node for writes, so that a standby cluster (a copy of this
+ * cluster for disaster recovery) can take over without losing an acknowledged write. The gate
+ * applies to the groups of the event store (this library's replicated Pekko Persistence journal)
+ * and to the groups of {@code ClusterRaft}. Reads are not blocked. This class is thread-safe.
  *
  * <p>It is not enough for the leaders on closed nodes to reject writes. A node that was down when
  * the cluster was closed is still open when it returns, and one of its peers could be elected. A

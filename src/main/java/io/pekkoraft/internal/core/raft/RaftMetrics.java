@@ -32,8 +32,8 @@ public interface RaftMetrics {
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
 
     /**
-     * Creates the metrics for one type of persistent entity in the event store. Called when this
-     * node first uses the type.
+     * Creates the metrics for one type of persistent entity in the event store (this library's
+     * replicated Pekko Persistence journal). Called when this node first uses the type.
      *
      * @param type the name of the entity type; {@code (none)} for persistence ids without a type,
      *     and {@code (other)} for all types after the first 100
@@ -87,8 +87,9 @@ public interface RaftMetrics {
   default void read(ReadConsistency consistency) {}
 
   /**
-   * Called when this peer has answered a subscriber's poll with {@code count} notifications. The
-   * count may be 0.
+   * Called when this peer has answered a subscriber's poll with {@code count} notifications. A
+   * notification contains the values that the state machine published while it applied one command.
+   * The count may be 0.
    */
   default void notified(int count) {}
 

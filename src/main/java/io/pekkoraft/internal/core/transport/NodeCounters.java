@@ -7,7 +7,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts of the messages from other nodes that this node has dropped, or has failed to handle,
- * since it started.
+ * since it started. A message is addressed to a peer (a member of a Raft group), to a service (a
+ * named request handler), or to the node itself.
  *
  * @param unknownSenders the number of messages from an unknown node, or from an address other than
  *     the known address of the sending peer

@@ -19,8 +19,9 @@ import java.util.List;
  *     requests that it has already received
  * @param maxPending the maximum number of requests in flight. The limit applies separately to
  *     requests to other nodes and to requests from other nodes
- * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce the peers
- *     (group members) that they run, and may send requests
+ * @param acceptNewcomers whether nodes that no {@code PeerLocator} (the source of the addresses of
+ *     a group's members) lists may announce the peers (group members) that they run, and may send
+ *     requests
  */
 public record NodeSettings(
     Duration pingInterval,
@@ -32,8 +33,9 @@ public record NodeSettings(
   /**
    * How long a heartbeat or a heartbeat reply is delayed, so that it can share one message with the
    * heartbeats and replies that other groups send to the same node. The value is one tick of
-   * Pekko's scheduler. Because both the heartbeat and its reply may be delayed, a leader's lease is
-   * effectively shortened by up to twice this time.
+   * Pekko's scheduler. Because both the heartbeat and its reply may be delayed, a leader's lease
+   * (the period after an acknowledged heartbeat in which the leader may serve reads without
+   * contacting its followers) is effectively shortened by up to twice this time.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 

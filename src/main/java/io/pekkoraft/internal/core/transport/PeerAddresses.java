@@ -23,7 +23,9 @@ import org.apache.pekko.actor.Address;
  * <p>The address of a peer comes from one of three sources, in this order of precedence:
  *
  * <ul>
- *   <li>A <em>listed</em> peer is known to the {@link PeerLocator} of its group.
+ *   <li>A <em>listed</em> peer is known to the {@link PeerLocator} of its group, which is either a
+ *       fixed map from the application or the library's own record of where it has placed the
+ *       group.
  *   <li>An <em>announced</em> peer was reported by its own node. Announcements are accepted only if
  *       {@code pekko-raft.node.accept-newcomers} is on.
  *   <li>A <em>discovered</em> member was reported by another node of the group (see {@code

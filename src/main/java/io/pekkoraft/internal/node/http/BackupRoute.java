@@ -23,7 +23,9 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
 /**
  * The HTTP routes that {@code pekko-raft ctl backup} and {@code ctl export} call. A backup contains
  * all of the application's data, so every route requires the admin token, if one is configured. The
- * routes do not change that data, so a read-only server also serves them.
+ * routes do not change that data, so a read-only server also serves them. For an export, the tool
+ * downloads a backup of the event store (the replicated journal) and reads it locally. An offset is
+ * a position in the order of all writes to that store.
  *
  * <pre>
  *   POST /raft/backup            streams a new backup, as fast as the client reads it

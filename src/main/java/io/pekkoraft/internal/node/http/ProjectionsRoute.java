@@ -30,8 +30,11 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The HTTP routes with which an operator inspects and controls projections and their views. A view
- * is a set of tables in the event store that a projection fills. {@link ProjectionAdmin} performs
- * the changes and describes each of them.
+ * is a set of tables in the event store (the replicated journal) that a projection fills. An
+ * instance is the part of a projection that has one {@code ProjectionId}, and has its own offset. A
+ * rebuild lets a projection process all events again, and fills new rows beside the view's old rows
+ * until readers switch to the new rows. {@link ProjectionAdmin} performs the changes and describes
+ * each of them.
  *
  * <p>{@code GET /raft/projections} lists all projections. It requires no admin token, so its
  * response omits texts that come from the application. The other routes use POST, are under {@code
@@ -48,7 +51,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   rebuild          {"force"?}              409 if the source may no longer have all events
  *   cancel-rebuild                           409 if no rebuild is in progress
  *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
- *                                            does not read all sources of the old rows
+ *                                            does not read all tags and entity types
+ *                                            from which the old rows were filled
  *   roll-back
  *   drop                                     409 unless each instance is paused or stopped
  *   retire           {"instance", "force"?}  409 if the instance may still be running, or has

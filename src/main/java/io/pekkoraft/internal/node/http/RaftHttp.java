@@ -23,8 +23,9 @@ import scala.concurrent.duration.FiniteDuration;
 
 /**
  * Starts a Pekko HTTP server for a route, and adds what the library's routes rely on: the check of
- * the admin token, protection against requests from foreign web pages, a body size limit, and
- * optional TLS. The server sends every error as an {@link HttpProblem}.
+ * the admin token (a shared secret that admin requests must present), protection against requests
+ * from foreign web pages, a body size limit, and optional TLS. The server sends every error as an
+ * {@link HttpProblem}.
  */
 public final class RaftHttp {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);
@@ -32,8 +33,9 @@ public final class RaftHttp {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(1);
 
   /**
-   * The margin that is added to the timeout of a membership change to obtain the server's minimum
-   * idle timeout. The margin covers the steps that precede the change, such as starting new peers.
+   * The margin that is added to the timeout of a Raft group's membership change to obtain the
+   * server's minimum idle timeout. The margin covers the steps that precede the change, such as
+   * starting new peers.
    */
   private static final Duration CHANGE_MARGIN = Duration.ofSeconds(15);
 

@@ -56,7 +56,8 @@ public final class EntityReader {
   /**
    * One page of the results of {@link #findEvents}.
    *
-   * @param events the events, ordered by offset. The list may be empty even if another page follows
+   * @param events the events, ordered by offset, which is the position of a write in the order of
+   *     all writes to the event store. The list may be empty even if another page follows
    * @param next the {@code afterOffset} for the next page, or empty if this is the last page
    */
   public record FoundEvents(List<StoredEvent> events, OptionalLong next) {}

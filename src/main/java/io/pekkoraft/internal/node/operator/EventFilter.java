@@ -22,7 +22,10 @@ public final class EventFilter {
     }
   }
 
-  /** Returns a filter that selects the events of all entities in the reader's namespace. */
+  /**
+   * Returns a filter that selects the events of all entities in the namespace of the {@link
+   * EntityReader}. A namespace is the set of persistence ids and tags of one tenant.
+   */
   public static EventFilter all() {
     return new EventFilter(Optional.empty(), Instant.MIN, Instant.MAX);
   }

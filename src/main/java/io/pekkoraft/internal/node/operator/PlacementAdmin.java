@@ -11,8 +11,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Shows and controls the placement, which is the assignment of the event store's replicas to
- * cluster nodes. The admin HTTP routes use this class. It works on any node, and is thread-safe.
+ * Shows and controls the placement, which is the assignment of the replicas of Raft groups to
+ * cluster nodes. These groups include those of the event store (the replicated journal). The admin
+ * HTTP routes use this class. It works on any node, and is thread-safe.
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
  * this class only to intervene, for example to empty a node before removing it.

@@ -23,8 +23,9 @@ public interface ArchiveApi {
   /**
    * A request to let a closed cluster accept writes again.
    *
-   * @param force whether to reopen the cluster even if a standby has been promoted to replace it.
-   *     The promotion is then abandoned
+   * @param force whether to reopen the cluster even if a standby (a copy of the cluster's data that
+   *     is kept up to date from the archive) has been promoted to replace it. The promotion is then
+   *     abandoned
    */
   record OpenRequest(Optional<Boolean> force) {}
 }

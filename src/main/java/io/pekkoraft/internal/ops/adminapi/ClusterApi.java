@@ -16,7 +16,8 @@ public interface ClusterApi {
    * A request to delete a machine group, which is a Raft group that runs an application's state
    * machine on nodes that the library chooses.
    *
-   * @param inUse whether to delete the group even if nodes have initialized it
+   * @param inUse whether to delete the group even if it is in use, that is, if a running node has
+   *     initialized its state machine with {@code ClusterRaft.init}
    */
   record DeleteGroupRequest(String group, boolean inUse) {}
 

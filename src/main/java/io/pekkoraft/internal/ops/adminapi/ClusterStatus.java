@@ -148,8 +148,8 @@ public record ClusterStatus(
    * @param damage descriptions, in full sentences, of corrupt data on the node that has not been
    *     repaired yet
    * @param outvoted the subdirectories that hold replicas whose data differed from the majority.
-   *     The node keeps these directories until an operator, or an erasure of deleted data, releases
-   *     them for deletion
+   *     The node keeps these directories until an operator, or an erasure (the removal of deleted
+   *     data from the node's files), releases them for deletion
    */
   public record Disk(
       long dataBytes,

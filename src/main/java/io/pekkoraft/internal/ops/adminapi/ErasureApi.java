@@ -13,7 +13,8 @@ import java.util.UUID;
 public interface ErasureApi {
   /**
    * A request that all nodes erase deleted data from their files now. Before a node starts, it
-   * waits until the projections have processed the deleted events.
+   * waits until the projections have processed the deleted events, which the store retains for them
+   * until then.
    *
    * @param id a new id for each erasure. Repeating a request with the same id does not start
    *     another erasure

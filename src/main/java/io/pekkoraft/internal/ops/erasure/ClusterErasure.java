@@ -208,8 +208,8 @@ public final class ClusterErasure {
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
-    // If the cluster refuses to write to the archive, report ABSENT instead of ERASING, because
-    // waiting would not help.
+    // If the write to the archive was rejected, report the archive as ABSENT (not working on the
+    // request) instead of ERASING, so that the caller stops waiting. Waiting would not help.
     var isRefused =
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;

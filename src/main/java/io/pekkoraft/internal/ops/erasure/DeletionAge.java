@@ -25,12 +25,14 @@ import java.util.Optional;
  *
  * @param pending the wall-clock timestamps of the deletions, as recorded by the store
  * @param firstSeenAt when the node first saw a pending deletion
- * @param firstSeenMicros the cluster time (see {@link ClusterClock}) at {@code firstSeenAt}, in
- *     microseconds. Later clock jumps are measured from this value
+ * @param firstSeenMicros the cluster time (the wall-clock time that a majority of the nodes
+ *     confirms, see {@link ClusterClock}) at {@code firstSeenAt}, in microseconds. Later clock
+ *     jumps are measured from this value
  * @param deletedAt the deletion's timestamp converted to the monotonic clock, which later clock
  *     jumps do not affect. The alert uses this value
  * @param ageUnknownSince when the node first saw a deletion whose age is unknown, because its
- *     timestamp is untrusted or in the future. Empty if there is no such deletion
+ *     timestamp is in the future, or was recorded while the clocks could not be trusted. Empty if
+ *     there is no such deletion
  * @param earliestDeletedAt the earliest deletion time that any clock suggests, which is never after
  *     {@code deletedAt}. The schedule uses this value
  */
@@ -45,7 +47,7 @@ record DeletionAge(
    * Computes a new estimate from the store's current timestamps and the previous estimate.
    *
    * @param before the previous estimate, or empty if there is none, as after the node has started
-   *     or has completed an erasure pass
+   *     or has completed an erasure pass (one rewrite of its files)
    */
   static DeletionAge of(
       PendingErasure pending,

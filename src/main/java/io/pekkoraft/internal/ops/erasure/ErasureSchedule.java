@@ -28,9 +28,9 @@ record ErasureSchedule(Duration eraseWithin) {
   private static final String KEY = "pekko-raft.event-store.erase-within";
 
   /**
-   * The maximum grace period. Even an urgent erasure waits for the grace period, so that nodes that
-   * start together can catch up with each other first. If a quarter of {@code erase-within} is
-   * shorter, that is used instead.
+   * The maximum grace period. The grace period is the time that even an urgent erasure allows to
+   * elapse before it stops waiting for followers, so that nodes that start together can catch up
+   * with each other first. If a quarter of {@code erase-within} is shorter, that is used instead.
    */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
@@ -108,8 +108,10 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Returns true if enough time has elapsed since the last pass or round started to rewrite the
-   * same files again. The minimum interval is an eighth of {@code erase-within}.
+   * Returns true if enough time has elapsed since the start of the last pass, or of its last round,
+   * so that the same files may be rewritten again. A pass repeats its work in a further
+   * <em>round</em> if it had to leave out a part, such as a failing replica. The minimum interval
+   * is an eighth of {@code erase-within}.
    */
   boolean mayRepeat(Instant lastBegan, Instant now) {
     return !now.isBefore(lastBegan.plus(eraseWithin.dividedBy(8)));

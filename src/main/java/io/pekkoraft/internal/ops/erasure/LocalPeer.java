@@ -25,10 +25,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /**
- * Gives the erasure of deleted data access to one peer on this node, and to that peer's log and
- * database. The peer is a member of an event group, which is one of the Raft groups of the event
- * store. {@link ReplicaPass} uses this record to query the peer and to make it discard its log. The
- * operations that need the peer fail if it is not running or cannot serve requests.
+ * Provides access to one peer on this node, and to that peer's log and database, for the erasure,
+ * which removes the bytes of deleted data from the node's files. The peer is a member of an event
+ * group, which is one of the Raft groups of the event store. {@link ReplicaPass} uses this record
+ * to query the peer and to make it discard its log. The operations that need the peer fail if it is
+ * not running or cannot serve requests.
  */
 record LocalPeer(ErasingNode node, String group, PeerId id) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -53,8 +53,9 @@ final class ProjectionWait {
   private final RemainingRows remainingRows;
 
   /**
-   * The offset up to which deletions are waited for. It is fixed at the end of the store when it is
-   * first read successfully, so that later deletions cannot prolong the wait.
+   * The offset up to which deletions are waited for. It is the newest offset of the event store at
+   * the time of the first successful read, and then stays fixed, so that later deletions cannot
+   * prolong the wait.
    */
   private CompletableFuture<Long> awaitedTo =
       CompletableFuture.failedFuture(
@@ -205,8 +206,8 @@ final class ProjectionWait {
 
   /**
    * Returns a sentence for the operator, followed by a space, if the projection cannot catch up
-   * without intervention because it is paused or an instance was rejected. Otherwise returns the
-   * empty string.
+   * without intervention because it is paused or because one of its instances was not allowed to
+   * start after events of its source had been removed. Otherwise returns the empty string.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

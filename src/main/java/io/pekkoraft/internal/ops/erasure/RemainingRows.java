@@ -103,8 +103,9 @@ final class RemainingRows {
     var retired = SourcePositions.ofGivenUp(build).stream().filter(this::mayRead).toList();
     List<Supplier<CompletionStage<Optional<String>>>> checks =
         List.of(
-            // Check for missed events directly, because a paused view has not yet recorded that it
-            // has missed events.
+            // Ask the store whether events were removed before the view read them, instead of
+            // relying on the view's recorded gap, because a paused view has not yet recorded that
+            // it has missed events.
             () -> reasonIf(gaps.lacksSweptEvents(build), "has missed deleted events"),
             () ->
                 reasonIf(

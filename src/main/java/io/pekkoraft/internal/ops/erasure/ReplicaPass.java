@@ -338,9 +338,9 @@ final class ReplicaPass {
   /**
    * Waits until the replica no longer retains batches of writes from before this erasure, because
    * those batches also contain the deleted payloads. A replica retains batches for its checkpoints
-   * and for the archive (the continuous backup). Checkpoints are aborted when the deadline is near.
-   * Batches for the archive are always waited for, because dropping them would leave a gap in the
-   * archive.
+   * (point-in-time sets of its database files, which backups and replica copies read) and for the
+   * archive (the continuous backup). Checkpoints are aborted when the deadline is near. Batches for
+   * the archive are always waited for, because dropping them would leave a gap in the archive.
    */
   private State releaseBatches(Patience patience) {
     if (erasure.isEmpty()) {

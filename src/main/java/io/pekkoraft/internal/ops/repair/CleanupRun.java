@@ -315,9 +315,10 @@ public final class CleanupRun {
 
   /**
    * Returns true if the entity has data that was written less than {@code age} ago. The current
-   * time is taken as the earlier of the cluster time and the baseline time (see {@link
-   * ClusterClock}), so that a recent forward jump of the clocks does not make entities look older
-   * than they are.
+   * time is taken as the earlier of the cluster time, on which a majority of the nodes agrees, and
+   * the baseline time, which follows a clock jump only after 15 minutes (see {@link ClusterClock}).
+   * As a result, a recent forward jump of the clocks does not make entities look older than they
+   * are.
    */
   public static boolean isYoungerThan(Duration age, EntityInventory entity, ClusterClock clock) {
     var now = clock.now();

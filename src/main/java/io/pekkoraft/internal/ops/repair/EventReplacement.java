@@ -19,11 +19,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Replaces the payload of one stored event at an operator's request, for example to correct an
- * event that cannot be deserialized. The replacement is first checked for risks, and is rejected if
- * it has any, unless the operator forces it. By default, the snapshots that include the old event
- * are deleted, so that the entity recovers from the new payload.
+ * event that cannot be deserialized. The replacement is first checked for risks (harmful effects,
+ * see {@link RepairImpact}), and is rejected if it has any, unless the operator forces it. By
+ * default, the snapshots that include the old event are deleted, so that the entity recovers from
+ * the new payload.
  *
- * @param id the persistence id, without its namespace
+ * @param id the persistence id, without its namespace (the prefix that separates the entities of
+ *     different tenants)
  * @param offset the offset of the event. It guards against changing the wrong namespace, which may
  *     have an event with the same id, sequence number and payload
  * @param expectedSha256 the SHA-256 digest that the old payload must have

@@ -184,8 +184,8 @@ public final class ClusterDiagnosis {
 
   /**
    * Warns if a node retains a large amount of committed writes for a replica copy, a backup or the
-   * archive. The node discards such writes when they occupy half of its spare disk space, so this
-   * warning uses a lower threshold.
+   * archive (the continuous backup). The node discards such writes when they occupy half of its
+   * spare disk space, so this warning uses a lower threshold.
    */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;
@@ -295,7 +295,8 @@ public final class ClusterDiagnosis {
 
   /**
    * Returns a single problem that lists the nodes that are closed for writes, with the reason of
-   * the first node as its advice. The stream is empty if no node is closed.
+   * the first node as its advice. A node is closed, for example, so that a standby copy of the
+   * cluster can take over. The stream is empty if no node is closed.
    *
    * @param reasons the reason why each node is closed, by node name
    */

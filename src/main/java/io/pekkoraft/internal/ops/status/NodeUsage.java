@@ -8,8 +8,8 @@ import java.util.Optional;
 
 /**
  * The part of the cluster status that only a node itself can measure, such as its disk usage,
- * traffic and running queries. {@link StatusCollector} requests this record from each node. Unlike
- * a {@code NodeReport}, it changes constantly, so it is not gossiped.
+ * traffic and running queries. {@link StatusCollector} requests this record from each node. The
+ * record changes constantly, so it is not part of the {@code NodeReport} that the nodes gossip.
  *
  * <p>The record is sent as JSON. Unknown fields are ignored, so that nodes with different library
  * versions can read it.
@@ -19,7 +19,8 @@ import java.util.Optional;
  *     data) has found that the replicas differ and that no majority of them agrees
  * @param lateScrub advice for the operator, present if the scrub does not complete within its
  *     interval
- * @param whyClosed the reason why the node is closed for writes, or empty if it is open
+ * @param whyClosed the reason why the node is closed for writes (for example so that a standby copy
+ *     of the cluster can take over), or empty if it is open
  */
 record NodeUsage(
     Optional<Disk> disk,

@@ -21,8 +21,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>Once the latch has opened, it never closes again, so that a later failure on another node does
  * not remove this node from a load balancer. A node that restarts with its replicas does not need
- * the latch. Such a node has made up for its own stop as soon as its replicas have caught up, and
- * waiting for other nodes would block a cold start of the cluster.
+ * the latch. As soon as its replicas have caught up, its groups again have the replicas that they
+ * had before it stopped. Making such a node wait for other nodes would block a cold start of the
+ * cluster.
  *
  * <p>This class is thread-safe.
  */

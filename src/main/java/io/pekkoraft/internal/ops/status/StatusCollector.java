@@ -346,7 +346,7 @@ final class StatusCollector {
       String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
     var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
     // Exclude the placement group from the replica count, as the status of the placement does,
-    // because the placement balances only the event groups.
+    // because the placement balances only the event groups (the groups that store the entities).
     var counted =
         replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();

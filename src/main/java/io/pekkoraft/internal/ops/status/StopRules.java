@@ -52,7 +52,8 @@ public final class StopRules {
 
   /**
    * Returns the reason why a rolling update must not continue yet, or empty if it may continue. The
-   * status must have been collected by the node that has just started: see {@link RolloutLatch}.
+   * status must have been collected by the node that has just started, called "this node" below:
+   * see {@link RolloutLatch}.
    *
    * <p>The update has to wait while stopping one more node could leave a group without a quorum. A
    * group is ignored if this node already has a healthy replica of it. A group is also ignored if

@@ -51,9 +51,11 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
    * Returns these reports without those of runs that are about to stop because a rebuild has
    * finished or was canceled.
    *
-   * <p>During a rebuild of a view, an instance has one run for each of two builds (sets of offsets
-   * and rows). Until the run of the discarded build notices the change, its node reports the
-   * instance twice, and one of the reports concerns rows that no longer exist.
+   * <p>A rebuild fills a view (a projection's tables in the event store) again from the first
+   * event. During a rebuild, an instance has one run (an execution of its stream and handler) for
+   * each of two builds (sets of offsets and rows). Until the run of the discarded build notices the
+   * change, its node reports the instance twice, and one of the reports concerns rows that no
+   * longer exist.
    *
    * @param buildNumber the number of the only build that still exists
    */

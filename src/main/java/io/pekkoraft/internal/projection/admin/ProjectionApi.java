@@ -14,6 +14,9 @@ import java.util.Optional;
 /**
  * The JSON bodies of the HTTP requests and responses with which an operator manages one projection.
  * The name of the projection is part of the URL, so the requests do not contain it.
+ *
+ * <p>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}. A
+ * <em>view</em> is a set of tables in the event store that a projection fills.
  */
 public interface ProjectionApi {
   record NoFields() {}

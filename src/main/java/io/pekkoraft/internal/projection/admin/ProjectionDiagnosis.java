@@ -34,8 +34,9 @@ import java.util.stream.Stream;
  * about running and failing instances.
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
- * since a rebuild started. While a view is being rebuilt, the status describes two builds: the
- * served build, which readers use, and the build that the rebuild is filling.
+ * since a rebuild started. A rebuild processes all events again. While a view (a set of tables that
+ * a projection fills) is being rebuilt, the status describes two builds: the served build, which
+ * readers use, and the build that the rebuild is filling.
  *
  * @param showsData true if the status may include text that could reveal application data, such as
  *     exception messages and tags

@@ -37,8 +37,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Collects the status of projections. It can be used on any node.
  *
  * <p>The status has two sources. The Raft groups of the event store hold the offsets and pauses,
- * and only the nodes can report which instances are running or failing. This class queries both,
- * and {@link ProjectionDiagnosis} combines the responses.
+ * and only the nodes can report which instances (the parts of a projection, one for each {@code
+ * ProjectionId}) are running or failing. This class queries both, and {@link ProjectionDiagnosis}
+ * combines the responses.
  *
  * <p>Monitoring systems poll the list of projections, so that list uses stale reads, which do not
  * need a round of messages to a quorum. This class is thread-safe.

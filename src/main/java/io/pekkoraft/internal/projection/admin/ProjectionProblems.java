@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 
 /**
  * Derives problems for the cluster status from the status of one projection: missed events,
- * deletions that are delayed by a stopped or paused instance, and failed indexes. Problems about
- * failing instances come from {@link InstanceReports} instead, because they must be reported even
- * if the event store is unavailable.
+ * deletions that are delayed by a stopped or paused instance, and failed secondary indexes of the
+ * projection's tables. An instance is the part of a projection that has one {@code ProjectionId}.
+ * Problems about failing instances come from {@link InstanceReports} instead, because they must be
+ * reported even if the event store is unavailable.
  */
 final class ProjectionProblems {
   private ProjectionProblems() {}
@@ -43,8 +44,9 @@ final class ProjectionProblems {
    * only briefly, so that case is not reported.
    */
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
-    // During a rebuild, count a stopped or paused instance even if its lag is 0. The rebuild waits
-    // for that instance, and meanwhile retains the deleted events of its source.
+    // During a rebuild (in which the projection processes all events again), count a stopped or
+    // paused instance even if its lag is 0. The rebuild waits for that instance, and meanwhile
+    // retains the deleted events of its source.
     var idle =
         buildsOf(status)
             .flatMap(it -> it.instances().stream())

@@ -18,9 +18,10 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Reads the state, the skipped events and the view rows of a projection for an operator. It also
- * works on a node that does not have the application's classes. {@code ProjectionAdmin} and the
- * HTTP routes use this class.
+ * Reads the state, the skipped events and the view rows of a projection for an operator. A view is
+ * a set of tables in the event store that a projection fills. The reader also works on a node that
+ * does not have the application's classes. {@code ProjectionAdmin} and the HTTP routes use this
+ * class.
  *
  * <p>A returned stage fails with a {@link NoSuchElementException} if the projection, view or table
  * does not exist. This class is thread-safe.

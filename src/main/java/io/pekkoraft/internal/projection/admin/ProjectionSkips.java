@@ -28,7 +28,7 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Lists the events that a projection has skipped, and lets an operator skip an event on which an
- * instance keeps failing.
+ * instance (the part of a projection that has one {@code ProjectionId}) keeps failing.
  *
  * <p>Simply moving the offset past the event would be wrong in two ways. It would also skip the
  * earlier events that the instance has buffered but not committed, and it would skip the event even
@@ -36,8 +36,9 @@ import org.apache.pekko.stream.javadsl.Source;
  * order</em>, which names the instance and the offset of the event. The instance tries the event
  * once more, and skips it if it fails again.
  *
- * <p>While a view is being rebuilt, it has two builds (sets of offsets and rows). The skip order is
- * stored in each build in which the instance is failing on the event.
+ * <p>While a view (the tables that a projection fills) is being rebuilt from the first event, it
+ * has two builds (sets of offsets and rows): the old build that readers use, and the new build. The
+ * skip order is stored in each build in which the instance is failing on the event.
  */
 public record ProjectionSkips(
     ActorSystem<?> system, ProjectionMonitor monitor, StoredProjection stored) {

@@ -30,7 +30,10 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.store.client.RequestFormat;
 import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
-/** The wire format of the requests for projections and views, and of their results. */
+/**
+ * The wire format of the requests for projections and views (the tables that projections fill in
+ * the event store), and of their results.
+ */
 public final class ProjectionRequestFormat {
   /**
    * The format of the projection requests and of the event store's own requests. A test fails if a

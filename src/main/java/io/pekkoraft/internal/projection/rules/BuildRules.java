@@ -30,9 +30,9 @@ import org.apache.pekko.Done;
  * <p>The header record of a projection names at most two builds: the served build, which readers
  * use, and a build with a higher number that a rebuild is filling. All other keys of the projection
  * contain their build number. A single write of the header can therefore switch readers to the
- * rebuilt view, or hide any number of rows when the projection is dropped. The keys of discarded
- * builds are deleted afterwards by the <em>sweep</em>, which runs in the background, one batch at a
- * time.
+ * rebuilt view (the tables that the projection fills), or hide any number of rows when the
+ * projection is dropped. The keys of discarded builds are deleted afterwards by the <em>sweep</em>,
+ * which runs in the background, one batch at a time.
  */
 final class BuildRules {
   private static final BinaryOperator<byte[]> LOWER = BinaryOperator.minBy(Arrays::compareUnsigned);

@@ -39,7 +39,8 @@ import java.util.stream.Collectors;
 /**
  * Validates and applies the commits of a projection, using optimistic concurrency control (Kung and
  * Robinson, 1981). A commit stores new offsets and, for a projection with a view, a transaction
- * that changes rows of the view.
+ * that changes rows of the view. A view is a set of tables in the event store that the projection
+ * fills.
  *
  * <p>A handler runs on its own node and holds no locks. Its commit succeeds only if the offsets,
  * rows and key ranges that it has read are unchanged. For example, if two instances read the same
@@ -50,7 +51,8 @@ import java.util.stream.Collectors;
  * <p>This class also applies a <em>backfill</em>, which adds the existing rows to a new secondary
  * index. In this file, a <em>run</em> is one execution of a projection instance, from its start
  * until it stops or fails. A <em>release</em> is a version of the application, and each row records
- * the view version of the release that wrote it.
+ * the <em>view version</em> (the version number that a release declares for the view) of the
+ * release that wrote it.
  */
 final class CommitRules {
   /**
@@ -144,8 +146,10 @@ final class CommitRules {
     if (commit.transaction().isEmpty()) {
       return change -> addIfItFits(offsets, change);
     }
-    // After staging a large change, execute the request again only if it has offsets. Without
-    // offsets, the second execution could not detect that the commit has already succeeded.
+    // A commit that does not fit into one Raft command is first stored in pieces, and then applied
+    // (see ViewChange). After storing such a commit, execute the request again only if it has
+    // offsets. The second execution recognizes from the stored offsets that the commit has already
+    // succeeded, which is impossible without offsets.
     var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new CommitRules(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
@@ -313,7 +317,8 @@ final class CommitRules {
   /**
    * Deletes the key of a row before the row is overwritten, so that the old value is later erased
    * from disk. A put alone would leave the old value in the database files. One deleted key per
-   * commit is enough, because it causes a replica to erase all obsolete values.
+   * commit is enough, because any deletion makes a replica rewrite its database files later, which
+   * removes all obsolete values.
    */
   private void markForErasure(String key, ViewChange batch) {
     batch.delete(keys.row(key));

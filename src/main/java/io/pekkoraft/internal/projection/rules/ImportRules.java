@@ -7,8 +7,8 @@ import org.apache.pekko.Done;
 
 /**
  * Stores the state of a projection that is imported from an export file, including its instances
- * and offsets. The request does nothing if the projection already exists. The rows of a view are
- * imported afterwards, by separate commits.
+ * and offsets. The request does nothing if the projection already exists. The rows of the
+ * projection's view (the tables that it fills) are imported afterwards, by separate commits.
  */
 record ImportRules(StoredBuild build) {
   RequestDecision<Done> importProjection(ImportProjection request) {

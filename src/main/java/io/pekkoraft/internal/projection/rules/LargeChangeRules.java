@@ -9,10 +9,11 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * Prevents requests from seeing a partially applied large change of a view. A <em>large change</em>
- * is a commit that does not fit into one Raft command. It is committed atomically, but its rows are
- * then written in several batches: see {@link ViewChange}. Until the last batch has been written,
- * reads of the view wait, and writes to the projection first complete the change.
+ * Prevents requests from seeing a partially applied large change of a view (a set of tables that a
+ * projection fills). A <em>large change</em> is a commit that does not fit into one Raft command.
+ * It is committed atomically, but its rows are then written in several batches: see {@link
+ * ViewChange}. Until the last batch has been written, reads of the view wait, and writes to the
+ * projection first complete the change.
  */
 final class LargeChangeRules {
   private LargeChangeRules() {}

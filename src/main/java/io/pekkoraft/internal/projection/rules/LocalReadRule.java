@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Decides whether a replica that may be behind its leader can serve the rows that the handler of a
- * view reads.
+ * view reads. A view is a set of tables in the event store that a projection's handler fills.
  *
  * <p>The leader validates the reads of each commit, so outdated rows normally cause only a conflict
  * and a retry. However, {@link CommitRules} relies on two assumptions. This rule checks both in the

@@ -7,7 +7,8 @@ import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.RequestDecision;
 
 /**
- * Pauses and resumes a whole projection or one of its instances. During a rebuild, pausing an
+ * Pauses and resumes a whole projection or one of its instances (the part of the projection that
+ * has one {@code ProjectionId}). During a rebuild, which processes all events again, pausing an
  * instance affects both the served build (the offsets and rows that readers use) and the build that
  * the rebuild is filling.
  */

@@ -13,7 +13,8 @@ import java.util.Arrays;
 
 /**
  * The storage keys of one build of a projection. A <em>build</em> consists of the offsets and rows
- * of a projection since it was created or since a rebuild started.
+ * of a projection since it was created or since a rebuild started. The rows belong to the
+ * projection's <em>view</em>, which is the set of tables that it fills.
  *
  * <p>All keys of a projection have the same slice, so they are stored in one Raft group. Restores,
  * backups and the scrub (the background verification of stored data) treat them like the keys of an

@@ -143,7 +143,8 @@ final class ProjectionRecords {
   }
 
   /**
-   * Encodes the record of a projection's missed events, without its rejected instances. The
+   * Encodes the record of a projection's missed events, without its rejected instances, which are
+   * the instances that could not start because events of their source had been deleted. The
    * rejections are stored under a separate key: see {@link #encodeRejections}.
    */
   static byte[] encode(ProjectionGap gap) {

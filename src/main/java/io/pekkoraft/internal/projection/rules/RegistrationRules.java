@@ -18,8 +18,8 @@ import org.apache.pekko.Done;
 /**
  * Handles the registration with which a projection instance starts. It decides whether the instance
  * may start, and records the tables, indexes and version that the instance's <em>release</em> (the
- * deployed version of the application) declares for the view. {@link InstanceRules} decides which
- * events the instance reads.
+ * deployed version of the application) declares for the view, which is the set of tables that the
+ * projection fills. {@link InstanceRules} decides which events the instance reads.
  *
  * <p>During a rolling update, different releases write to the same view. A release is rejected if
  * it would damage the view, for example because it declares a different key type for an existing
@@ -161,8 +161,9 @@ record RegistrationRules(StoredBuild build) {
 
   private void requireExactView(Register request, ProjectionState state) {
     var hasView = request.indexes().isPresent();
-    // Tell the operator to finish the rebuild manually if the instance has no view, because only
-    // instances with a view take part in the rebuild of a view.
+    // If the instance has no view, tell the operator to finish the rebuild with --finish. Only
+    // instances with a view take part in the rebuild of a view, so the rebuild would not finish by
+    // itself.
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
             + build.name()

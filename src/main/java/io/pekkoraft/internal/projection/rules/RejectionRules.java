@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import org.apache.pekko.Done;
 
 /**
- * Prevents readers from querying a view while one of its projection instances is <em>rejected</em>,
- * that is, could not start because events of its source had been deleted.
+ * Prevents readers from querying a view (a set of tables that a projection fills) while one of its
+ * projection instances is <em>rejected</em>, that is, could not start because events of its source
+ * had been deleted.
  *
  * <p>If one of four instances is rejected, the other three still write their rows. Without these
  * rules, a query would return three quarters of its result and no error. The rejection is therefore

@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one build of a projection from the data of an event group, for the rules that decide a
- * request.
+ * Reads one build of a projection from the data of an event group (a Raft group of the event
+ * store), for the rules that decide a request.
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
- * since a rebuild started. Readers use the <em>served</em> build. While a view is being rebuilt, a
- * second build is filled next to the served build.
+ * since a rebuild started. Readers use the <em>served</em> build. While a view (the tables that a
+ * projection fills) is being rebuilt, a second build is filled next to the served build.
  *
  * <p>An object serves one request. It caches what it has read, so it must not be used after the
  * store has changed.

@@ -19,8 +19,8 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * Collects the puts and deletes of one commit to a view, and makes them take effect atomically even
- * if they do not fit into one Raft command.
+ * Collects the puts and deletes of one commit to a view (a set of tables that a projection fills),
+ * and makes them take effect atomically even if they do not fit into one Raft command.
  *
  * <p>A large append of events can simply be written in several batches, because the events are
  * invisible until the entity's head record (its sequence numbers) is updated. That does not work

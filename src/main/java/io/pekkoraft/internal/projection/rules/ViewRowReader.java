@@ -29,9 +29,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rows of a view from the data of an event group, by key or by scanning a range of a
- * table or a secondary index. One object serves one request, because it counts the bytes that it
- * has read in order to limit the size of the response.
+ * Reads the rows of a view (a set of tables that a projection fills) from the data of an event
+ * group (a Raft group of the event store), by key or by scanning a range of a table or a secondary
+ * index. One object serves one request, because it counts the bytes that it has read in order to
+ * limit the size of the response.
  */
 final class ViewRowReader {
   /**

@@ -20,9 +20,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a view includes the writes that a reader is waiting for. The reader's {@link
- * WaitGoal} is either a particular event or everything that was acknowledged when the wait started.
- * The rule examines the served build, that is, the offsets and rows that readers currently use.
+ * Decides whether a view (a set of tables that a projection fills) includes the writes that a
+ * reader is waiting for. The reader's {@link WaitGoal} is either a particular event or everything
+ * that was acknowledged when the wait started. The rule examines the served build, that is, the
+ * offsets and rows that readers currently use.
  *
  * <p>It would be wrong to require that the offset of each projection instance has reached the
  * offset of the goal. An instance advances with the entries of its own feed (the tag or slice range

@@ -7,11 +7,12 @@ import java.util.List;
  * Selects the builds of a projection that one {@link InstanceActor} works on. A <em>build</em>
  * consists of the offsets and rows of a projection since it was created or since a rebuild started.
  *
- * <p>During a rebuild, an instance of a view fills both the build that is served to readers and the
- * new build, and a failure in one build must not stop the other. Such an instance therefore has two
- * actors, one for even build numbers and one for odd build numbers. Of two builds that exist at the
- * same time, one is always even and the other odd, so the actors need no coordination. The actor
- * that fills the new build simply continues when readers are switched to that build.
+ * <p>During a rebuild, an instance of a projection with a view (a set of tables in the event store)
+ * fills both the build that is served to readers and the new build, and a failure in one build must
+ * not stop the other. Such an instance therefore has two actors, one for even build numbers and one
+ * for odd build numbers. Of two builds that exist at the same time, one is always even and the
+ * other odd, so the actors need no coordination. The actor that fills the new build simply
+ * continues when readers are switched to that build.
  */
 enum BuildSelector {
   /**

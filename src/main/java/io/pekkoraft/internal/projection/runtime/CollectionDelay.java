@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 
 /**
- * Lets a projection instance that fills a view collect events for up to 100 ms before it processes
- * them, unless a reader is waiting for the view to catch up.
+ * Lets a projection instance that fills a view (a set of tables in the event store) collect events
+ * for up to 100 ms before it processes them, unless a reader is waiting for the view to catch up.
  *
  * <p>At 200 writes per second, each event would otherwise need its own response from the leader and
  * its own replicated commit, which doubles the cost of a write. So after each notification of new

@@ -34,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * if it belongs to the slices of another instance.
  *
  * <p>Without this class, such entries would count as unprocessed until the next envelope is
- * committed. The status would show a lag, readers that wait for the view would keep waiting, and
- * deleted events would be retained for the projection.
+ * committed. The status would show a lag, readers that wait for the projection's view (its tables
+ * in the event store) to catch up would keep waiting, and deleted events would be retained for the
+ * projection.
  *
  * <p>An entry that a query has read but that has not arrived at the run may have been dropped, but
  * it may also still be inside a {@code mapAsync} stage of the application. The offset is therefore
@@ -232,8 +233,9 @@ final class DroppedEntries {
               .onMessageEquals(
                   Simple.STORE_SILENT,
                   () -> {
-                    // Allow another search, because in an idle store no write would trigger another
-                    // trial.
+                    // The trial has failed because the store was unavailable. Reset searchedTo so
+                    // that the next search may start a trial for the same entries. Otherwise only a
+                    // new write would trigger another trial, and an idle store has no writes.
                     searchedTo = 0;
                     return patient(lastRead);
                   })

@@ -54,9 +54,9 @@ import org.slf4j.LoggerFactory;
  * stored state once per second. A paused instance is in the phase {@code running}, with a run that
  * reads nothing, as in Pekko's own projections.
  *
- * <p>An instance of a view has two actors, so that it can update the old and the new rows
- * independently during a rebuild. Each actor sees only the build (the set of offsets and rows) that
- * its {@link BuildSelector} selects.
+ * <p>An instance that fills a view (a set of tables in the event store) has two actors, so that it
+ * can update the old and the new rows independently during a rebuild. Each actor sees only the
+ * build (the set of offsets and rows) that its {@link BuildSelector} selects.
  *
  * <p>A run starts only after the previous run has terminated, so the handlers of two runs never
  * overlap. The actor does not call application code, so it stays responsive while a handler blocks.
@@ -377,7 +377,9 @@ final class InstanceActor<O, E> {
             polled -> {
               schedulePoll();
               if (begunIn == null) {
-                // Without a state to compare with, no directive could cancel the back-off.
+                // If the instance has never read the state, use this state as the basis for
+                // detecting directives. Without a state to compare with, no directive could cancel
+                // the back-off.
                 remember(polled.state());
               }
               attemptSwitch(polled.state());

@@ -53,9 +53,10 @@ final class InstanceDirectives {
 
   /**
    * Returns true if a directive has been issued since the instance last started: a rebuild, a
-   * rollback, a drop, a skip, a pause or a resume. Resuming an instance that is not paused is also
-   * a directive, which cancels the instance's back-off. A handover of slices to or from the
-   * instance also requires a restart.
+   * rollback (which lets an older release of the application overwrite newer rows), a drop, an
+   * order to skip an event, a pause or a resume. Resuming an instance that is not paused is also a
+   * directive, which cancels the instance's back-off. A handover of slices to or from the instance
+   * also requires a restart.
    *
    * @param begunIn the state in which the instance last started
    */

@@ -103,8 +103,8 @@ final class InstanceProgress {
         count(failure.cause());
       }
     } else if (event instanceof UpkeepFailed failure && failures == 0) {
-      // Shown only if no other failure is counted, so that it cannot hide a failing event that may
-      // have to be skipped.
+      // Show a failure of background work only if no other failure is counted, so that it cannot
+      // hide a failing event that may have to be skipped.
       show(failure.cause());
     }
   }

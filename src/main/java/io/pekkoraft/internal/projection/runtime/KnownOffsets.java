@@ -62,8 +62,8 @@ final class KnownOffsets {
   /**
    * The latest offsets that the source has delivered, which may not be committed yet. A source may
    * request its start offset again, as Kafka's source does after a rebalance. The source must then
-   * continue after these offsets, because otherwise a view would receive the buffered envelopes
-   * twice.
+   * continue after these offsets, because otherwise the projection's handler would receive the
+   * buffered envelopes twice.
    */
   private final Map<Name, Object> received = new LinkedHashMap<>();
 

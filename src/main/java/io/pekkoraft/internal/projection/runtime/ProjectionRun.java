@@ -75,9 +75,10 @@ import scala.concurrent.ExecutionContextExecutor;
  * </ol>
  *
  * <p>A run belongs to one <em>build</em>, that is, to the offsets and rows that the projection has
- * had since it was created or since a rebuild started. It also records in the store which
- * <em>feeds</em> its source reads. A feed is the ordered sequence of entries that a query reads,
- * such as all events with one tag.
+ * had since it was created or since a rebuild started. The rows belong to the projection's
+ * <em>view</em>, a set of tables in the event store, if the projection has a view. The run also
+ * records in the store which <em>feeds</em> its source reads. A feed is the ordered sequence of
+ * entries that a query reads, such as all events with one tag.
  *
  * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
  * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
@@ -449,9 +450,10 @@ final class ProjectionRun<O, E> {
    * {@code verifyOffset} rejects the offset, in which case the envelope is dropped.
    *
    * <p>The source is not asked to verify a {@code MergeableOffset}, which holds the offsets of
-   * partitions. Kafka's source also rejects offsets of partitions that are still assigned to it, so
-   * those records would be lost. If a partition really has moved to another instance, the store
-   * lets only one of the two instances commit a record.
+   * partitions. The verification of Kafka's source is meant to reject partitions that have moved to
+   * another instance, but it also rejects offsets of partitions that are still assigned to this
+   * instance, so those records would be lost. If a partition really has moved to another instance,
+   * the store lets only one of the two instances commit a record.
    */
   @SuppressWarnings("unchecked") // The source extracted the offset, so its type is O.
   private boolean isVerified(ReceivedEnvelope<E> received) {

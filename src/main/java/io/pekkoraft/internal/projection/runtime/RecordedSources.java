@@ -16,9 +16,10 @@ import java.util.concurrent.atomic.AtomicReference;
  * Records in the event store which feeds a {@link ProjectionRun} reads. A feed is the ordered
  * sequence of entries that a query reads, such as all events with one tag.
  *
- * <p>The store needs this list to reject a setup that would make a view wrong, such as two
- * instances that read the same events. The list can grow during a run, because the application's
- * source may open another query at any time and on any thread. This class is thread-safe.
+ * <p>The store needs this list to reject a setup that would make a view (the tables that a
+ * projection fills) wrong, such as two instances that read the same events. The list can grow
+ * during a run, because the application's source may open another query at any time and on any
+ * thread. This class is thread-safe.
  */
 final class RecordedSources {
   /**
@@ -61,8 +62,9 @@ final class RecordedSources {
   }
 
   /**
-   * Writes all added feeds to the store in one request. With one request per feed, the store could
-   * not distinguish the first request from that of a source that no longer reads the other feeds.
+   * Writes all added feeds to the store in one request. With one request per feed, the first
+   * request would list only one feed, and would look to the store as if the source had stopped
+   * reading the other feeds.
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();

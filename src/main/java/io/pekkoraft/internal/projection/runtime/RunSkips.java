@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the records of the envelopes that a {@link ProjectionRun} has skipped, until the run
- * commits an offset that passes those envelopes.
+ * Holds the records of the envelopes that a {@link ProjectionRun} (one execution of a projection
+ * instance) has skipped, until the run commits an offset that passes those envelopes.
  *
  * <p>The store keeps a list of skipped envelopes for operators. Each record must be added to that
  * list in the same commit as the offset. If the record were stored later, a crash in between would

@@ -7,10 +7,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a {@link ProjectionRun}, and all of its transitions. The state has two independent
- * parts: the {@link Phase} records how far the startup has progressed, and the {@link Ending}
- * records whether the run has failed or is stopping. They are independent because a run can be
- * asked to stop at any point during its startup, and then still completes the startup.
+ * The state of a {@link ProjectionRun} (one execution of a projection instance), and all of its
+ * transitions. The state has two independent parts: the {@link Phase} records how far the startup
+ * has progressed, and the {@link Ending} records whether the run has failed or is stopping. They
+ * are independent because a run can be asked to stop at any point during its startup, and then
+ * still completes the startup.
  *
  * <pre>
  * Phase                   transition          next

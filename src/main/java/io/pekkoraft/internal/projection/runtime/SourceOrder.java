@@ -18,8 +18,8 @@ import org.apache.pekko.projection.MergeableOffset;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that a {@link ProjectionRun} can store the offset of each envelope without losing or
- * repeating an event.
+ * Verifies that a {@link ProjectionRun} (one execution of a projection instance) can store the
+ * offset of each envelope without losing or repeating an event.
  *
  * <p>A restarted instance continues after its stored offset. Storing offset 10 is therefore safe
  * only if the source has delivered everything up to offset 10. The application's source can violate

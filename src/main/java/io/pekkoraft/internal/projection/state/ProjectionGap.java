@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  *     exported, so after an import the operator has to consent again
  * @param starts for each tag or entity type, the offset up to which the removal of an entity does
  *     not count as a gap. See {@link SourceStarts}
- * @param rejections the instances of a view that could not start because of a gap
+ * @param rejections the instances that could not start because of a gap, if the projection fills a
+ *     view (a set of tables in the event store)
  */
 public record ProjectionGap(
     long acceptedTo,

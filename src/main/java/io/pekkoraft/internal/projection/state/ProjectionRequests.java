@@ -42,6 +42,7 @@ import org.apache.pekko.Done;
  *   <li>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and a
  *       <em>run</em> of an instance lasts from one start to the next restart.
  *   <li>A <em>release</em> is one deployed version of the application.
+ *   <li>An <em>event group</em> is one of the Raft groups of the event store.
  *   <li>A build has a <em>gap</em> if deleted events were physically removed before it had read
  *       them.
  * </ul>
@@ -264,7 +265,8 @@ public final class ProjectionRequests {
    * @param indexes the ids of the indexes for which the changes contain entries
    * @param changes the changed rows, with at most one change per key
    * @param reservation the reservation that the store records for this run if the commit has a
-   *     conflict. No reservation is recorded if its duration is 0
+   *     conflict, and that gives the run the right to commit next. No reservation is recorded if
+   *     its duration is 0
    * @param version the version of the view in the application release that made the changes
    * @param tables the names of the tables that this release declares, or empty for an operator
    */
@@ -515,7 +517,7 @@ public final class ProjectionRequests {
    * deployment.
    *
    * @param version the highest version of the view to roll back. The request does not affect a
-   *     build in which a release with a higher version has started
+   *     build in which a release with a higher version has started since the last rollback
    */
   public record RollBack(String name, int version) implements Write<Done> {
     @Override

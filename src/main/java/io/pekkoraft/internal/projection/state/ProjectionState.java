@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Everything that the event store keeps for one projection, except the rows of its view. A
- * projection is identified by its name, and has one instance for each key of its {@code
- * ProjectionId}s.
+ * Everything that the event store keeps for one projection, except the rows of its view (the read
+ * model that the projection fills). A projection is identified by its name, and has one instance
+ * for each key of its {@code ProjectionId}s.
  *
  * <p>The offsets and rows of a projection belong to a <em>build</em>, which starts when the
  * projection is created or rebuilt. Readers see the <em>served</em> build. The rebuild of a view
@@ -82,7 +82,8 @@ public record ProjectionState(
     /**
      * Returns the number for the next build. The number of a canceled rebuild is not reused,
      * because commits of that rebuild may still arrive. The result is odd if this build's number is
-     * even, and vice versa, so that the two actors of an instance can each follow one build without
+     * even, and vice versa. An instance of a view has one actor for even build numbers and one for
+     * odd build numbers, so during a rebuild each actor works on one of the two builds without
      * coordination.
      */
     public long nextBuildNumber() {

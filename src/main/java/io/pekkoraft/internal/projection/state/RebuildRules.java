@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether the readers of a view may switch to its rebuild once the rebuild has caught up. A
- * rebuild fills a new build (a separate set of offsets and rows) while readers still use the served
- * build.
+ * Decides whether the readers of a view (a read model in the event store) may switch to its rebuild
+ * once the rebuild has caught up. A rebuild fills a new build (a separate set of offsets and rows)
+ * while readers still use the served build.
  *
  * <p>Catching up is not enough, because the store learns the sources of a build only as its
  * instances start. For example, if the instance for one of four tags has not started, the rebuild

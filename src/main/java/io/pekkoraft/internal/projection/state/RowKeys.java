@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encodes the table name into the row keys and index ids of a view, so that all tables of the view
- * share one key space. Commits, backfills of indexes and the removal of deleted keys can then treat
- * all tables as one.
+ * Encodes the table name into the row keys and index ids of a view (a read model in the event
+ * store), so that all tables of the view share one key space. Commits, backfills (which add the
+ * existing rows to a new index) and the removal of deleted keys can then treat all tables as one.
  *
  * <p>The <em>stored key</em> of a row consists of the name of its table, a zero character and the
  * row's key within the table. The id of an index starts with the name of its table and a slash. An

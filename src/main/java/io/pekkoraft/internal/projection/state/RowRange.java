@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rows that a query selects from one table of a view, as a range of <em>positions</em>. A
- * position is the byte string by which the store sorts a row. In a query by key, it is the row's
- * {@linkplain RowKeys stored key} in UTF-8. In a query by index, it is the index key followed by
- * the stored key.
+ * The rows that a query selects from one table of a view (a read model in the event store), as a
+ * range of <em>positions</em>. A position is the byte string by which the store sorts a row. In a
+ * query by key, it is the row's {@linkplain RowKeys stored key} in UTF-8. In a query by index, it
+ * is the index key followed by the stored key.
  *
  * @param index the id of the index, or empty for a query in key order
  * @param from the lower bound, inclusive

@@ -5,15 +5,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A summary of the envelopes that one build of a projection has skipped since it was created or
- * rebuilt, with the operators' pending requests to skip an envelope. The store keeps a {@link
- * SkipRecord} for each skip until the list reaches its size limit, and only counts further skips.
+ * A summary of the envelopes that a projection has skipped (passed without processing them) since
+ * it was created or rebuilt, with the operators' pending requests to skip an envelope. The store
+ * keeps a {@link SkipRecord} for each skip until the list reaches its size limit, and only counts
+ * further skips.
  *
  * @param count the total number of skips
  * @param listed the number of skips that are stored in the list
  * @param listedBytes the total size of the records in the list
- * @param isMoved true if the offset of a view was set manually or from an initial offset. The view
- *     may then be missing events that are not listed, or may have processed some events twice
+ * @param isMoved true if the offset of a projection with a view (a read model in the event store)
+ *     was set manually or from an initial offset. The view may then be missing events that are not
+ *     listed, or may have processed some events twice
  * @param orders for each instance key, the offset of the envelope that an operator has allowed the
  *     instance to skip
  */

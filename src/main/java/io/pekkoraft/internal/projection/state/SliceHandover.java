@@ -43,7 +43,7 @@ public final class SliceHandover {
 
   /**
    * The run number that marks a stored offset as written by this class rather than by a run of the
-   * instance.
+   * instance. A run lasts from a start of the instance until its next restart.
    */
   public static final long RUN = Long.MAX_VALUE;
 
@@ -67,7 +67,7 @@ public final class SliceHandover {
    * instance receives the slices of those sources that are free or whose owner has not answered in
    * time, and asks the owners for the others.
    *
-   * @param state the state of the build, with all instances
+   * @param state the stored state of the projection, with all instances
    * @param now the current time, in milliseconds since 1970
    * @throws SequenceConflict if slices would have to move, but it is unknown how far they have been
    *     processed

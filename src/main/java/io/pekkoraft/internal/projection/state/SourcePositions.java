@@ -66,8 +66,8 @@ public final class SourcePositions {
     }
     Feed.without(types, owned).forEach(feed -> positions.add(uncovered(feed, 0)));
     // Keep a position for the slices of an instance that an operator has retired, as long as the
-    // projection reads other slices of the same entity type. Only a whole entity type can be given
-    // up.
+    // projection reads other slices of the same entity type. The positions of retired instances are
+    // dropped only when no other instance reads their entity type.
     var givenUp = ofGivenUp(state);
     givenUp.stream()
         .filter(it -> types.contains(it.feed().inAllSlices()))

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * the commands {@code delete-entity} and {@code erase}.
  *
  * <p>Normally, a build has a <em>gap</em>, and is incomplete, if events were physically deleted
- * before it had read them. If every removal counted as a gap, all new views of an application that
- * has ever erased a customer would be incomplete.
+ * before it had read them. If every removal counted as a gap, all new views (read models in the
+ * event store) of an application that has ever erased a customer would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
  * the last offset of the store at a time when the source had been recorded, but no instance had
@@ -57,9 +57,9 @@ public final class SourceStarts {
   }
 
   /**
-   * Returns the start of the tag or entity type to which the feed belongs. If no start is stored,
-   * the result is {@link #PENDING} if the build has not read from that source yet, and {@link
-   * #BEGINNING} otherwise.
+   * Returns the start of the tag or entity type to which the feed (the entries that one query
+   * reads, such as a slice range) belongs. If no start is stored, the result is {@link #PENDING} if
+   * the build has not read from that source yet, and {@link #BEGINNING} otherwise.
    */
   public static long of(ProjectionState state, Feed feed) {
     return state.gap().startOf(feed).orElseGet(() -> isUnread(state, feed) ? PENDING : BEGINNING);

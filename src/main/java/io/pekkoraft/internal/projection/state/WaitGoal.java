@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The events that a view must have processed before a waiting reader may continue. The goal is
- * either one event of an entity ({@link Event}) or all writes that were acknowledged when the wait
- * started ({@link Current}).
+ * The events that a view (a read model in the event store) must have processed before a waiting
+ * reader may continue. The goal is either one event of an entity ({@link Event}) or all writes that
+ * were acknowledged when the wait started ({@link Current}).
  *
  * <p>A goal is compared with the view's {@linkplain SourcePositions positions}, each of which
  * records how far one feed (a tag or a slice range) is processed. The store learns which feeds an

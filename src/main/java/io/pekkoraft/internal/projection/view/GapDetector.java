@@ -101,10 +101,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns a stage that fails with the reason why the instance must not start. For a view, the
-   * rejection is stored first, so that reads of the view fail instead of returning partial results.
-   * It is not stored if the instance has already read another source, because its rows then merely
-   * stop being updated, and may still be read.
+   * Returns a stage that fails with the reason why the instance must not start. For a view (a read
+   * model in the event store), the rejection is stored first, so that reads of the view fail
+   * instead of returning partial results. It is not stored if the instance has already read another
+   * source, because its rows then merely stop being updated, and may still be read.
    */
   private CompletionStage<Done> reject(
       ProjectionState state, String key, Feed feed, String objection) {
@@ -423,8 +423,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Finds the latest swept events among the needed events. Only the event groups that store the
-   * slices of these feeds are asked, so that another group's outage cannot stall the projection.
+   * Finds the latest swept events among the needed events. Only the event groups (Raft groups of
+   * the event store) that store the slices of these feeds are asked, so that another group's outage
+   * cannot stall the projection.
    */
   private CompletionStage<List<SweptEvent>> lastSwept(
       List<NeededEvents> needed, boolean mayBeStale) {

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 import scala.util.control.NonFatal;
 
 /**
- * Records the reads and writes of one call of a view's handler, by the stored keys of the rows. The
- * handler accesses this object through a {@link TableCall}.
+ * Records the reads and writes of one call of the projection handler that fills a view (a read
+ * model in the event store), by the {@linkplain io.pekkoraft.internal.projection.state.RowKeys
+ * stored keys} of the rows. The handler accesses this object through a {@link TableCall}.
  *
  * <p>A call <em>misses</em> a row or a range of rows if it reads data that has not been loaded from
  * the store yet. Such a call is normally discarded, and repeated after the data has been loaded
@@ -175,8 +176,9 @@ public final class HandlerCall {
 
   /**
    * Returns the value of a row that a query has found, including uncommitted changes. For an
-   * unchanged row, the value comes from the query. A lookup by key may have loaded another revision
-   * of the row, which the validation of the query's range would not cover.
+   * unchanged row, the value comes from the query. The validation of the query's range at commit
+   * time covers only the revision that the query has read, so this method must not use another
+   * revision of the row that a lookup by key may have loaded.
    */
   Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();

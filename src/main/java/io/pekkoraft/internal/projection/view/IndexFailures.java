@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what fails when the application's function for a view index throws an exception. Each run
- * of a projection instance has its own object.
+ * Decides what fails when the application's function for an index of a view (a read model in the
+ * event store) throws an exception. Each run of a projection instance (from a start until the next
+ * restart) has its own object.
  *
  * <p>An index that is in use must contain every row, so the processing of the event fails. A new
  * index that is still being filled encounters rows that were written before it existed, and no

@@ -11,10 +11,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Builds the index keys for the rows of a view. An index key consists of the id of an index,
- * followed by the encoded parts of one indexed value. A compound index has several parts per value.
- * A stored index entry consists of the index key followed by the key of the row. This encoding is
- * part of the on-disk format.
+ * Builds the index keys for the rows of a view (a read model in the event store). An index key
+ * consists of the id of an index, followed by the encoded parts of one indexed value. A compound
+ * index has several parts per value. A stored index entry consists of the index key followed by the
+ * key of the row. This encoding is part of the on-disk format.
  */
 final class IndexKeys {
   /**

@@ -27,11 +27,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * The rows and ranges of rows that one transaction of a view has loaded from the store. Only one
- * thread at a time may use an object of this class.
+ * The rows and ranges of rows that one transaction of a view (a read model in the event store) has
+ * loaded from the store. Only one thread at a time may use an object of this class.
  *
  * <p>The rows are read at different times, so they may be inconsistent with each other. In that
- * case the commit fails validation, and the transaction is retried.
+ * case the store, which validates all reads when the transaction commits, rejects the commit, and
+ * the transaction is retried.
  */
 final class LoadedRows {
   /**

@@ -26,8 +26,8 @@ import scala.collection.immutable.Map$;
 /**
  * Sets the offset of a projection instance manually, for an operator or for Pekko's {@code
  * ProjectionManagement}. The same commit adds the move to the projection's list of skipped
- * envelopes. If the projection has a view, the view then counts as incomplete, because it may have
- * missed or repeated events.
+ * envelopes. If the projection has a view (a read model in the event store), the view then counts
+ * as incomplete, because it may have missed or repeated events.
  *
  * @param state the state of the projection on which the move is based. The move fails if the offset
  *     has changed since this state was read

@@ -13,10 +13,10 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Converts the conditions of a view query into one {@link RowRange}, which is a contiguous range of
- * positions (the byte strings by which the store sorts rows). One range is enough because a query
- * specifies exact values for the leading parts of a compound key or index value, and its other
- * conditions apply only to the next part.
+ * Converts the conditions of a query on a view (a read model in the event store) into one {@link
+ * RowRange}, which is a contiguous range of positions (the byte strings by which the store sorts
+ * rows). One range is enough because a query specifies exact values for the leading parts of a
+ * compound key or index value, and its other conditions apply only to the next part.
  *
  * <p>For example, the range for {@code within("ann").above(5)} starts after all positions that
  * begin with the encodings of "ann" and 5, and ends after all positions that begin with the

@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches the readers of a view to its rebuild when the rebuild has caught up. A rebuild fills a
- * new <em>build</em> (a separate set of offsets and rows), while readers still use the
- * <em>served</em> build. The instances of the projection call {@link #attempt} repeatedly during
- * the rebuild.
+ * Switches the readers of a view (a read model in the event store) to its rebuild when the rebuild
+ * has caught up. A rebuild fills a new <em>build</em> (a separate set of offsets and rows), while
+ * readers still use the <em>served</em> build. The instances of the projection call {@link
+ * #attempt} repeatedly during the rebuild.
  *
  * <p>Catching up once is not enough. While the rebuild reaches event 100, the served build may
  * commit event 101. A reader could see the effect of event 101, and then see it disappear after the
@@ -113,7 +113,7 @@ public record RebuildSwitchover(
 
   /**
    * Switches to the rebuild if it catches up in time, and otherwise thaws the served build if that
-   * can run during the rebuild.
+   * build can run during the rebuild.
    *
    * @param frozen a state that was read during the freeze, so the served build contains no event
    *     that was written after this read

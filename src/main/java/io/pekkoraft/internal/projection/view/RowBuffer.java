@@ -16,9 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The local state of one transaction of a view: the rows that it has loaded, and the uncommitted
- * changes of its <em>steps</em>. A step is normally the handler call for one envelope. {@link
- * ViewWriter} runs the steps through this class and then commits the result.
+ * The local state of one transaction of a view (a read model in the event store): the rows that it
+ * has loaded, and the uncommitted changes of its <em>steps</em>. A step is normally the handler
+ * call for one envelope. {@link ViewWriter} runs the steps through this class and then commits the
+ * result.
  *
  * <p>If each row that a handler reads needed its own request, a projection could process only one
  * event per round trip. So a call that <em>misses</em> a row or a range, because it is not loaded
@@ -27,9 +28,9 @@ import java.util.Set;
  * each update one row, this takes one read and one commit. Calvin calls this technique a
  * reconnaissance query (Thomson et al., 2012, §3.2.1).
  *
- * <p>With this method alone, a handler that makes 2,000 successive lookups would be called 2,000
- * times. So after a few discarded calls for one step, the next call blocks until its rows are
- * loaded.
+ * <p>With this technique alone, a handler that makes 2,000 successive lookups would be called 2,000
+ * times, because each call is aborted at the first lookup that misses. So after a few discarded
+ * calls for one step, the next call blocks until its rows are loaded.
  */
 final class RowBuffer {
   /**

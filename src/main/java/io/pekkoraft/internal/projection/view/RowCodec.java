@@ -27,9 +27,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Serializes and deserializes the rows of one table of a view, and computes their stored keys and
- * index keys (see {@link RowKeys}). It also enforces the size limits on keys, rows and indexed
- * values. The exception for a row that cannot be stored or read names that row.
+ * Serializes and deserializes the rows of one table of a view (a read model in the event store),
+ * and computes their stored keys and index keys (see {@link RowKeys}). It also enforces the size
+ * limits on keys, rows and indexed values. The exception for a row that cannot be stored or read
+ * names that row.
  */
 final class RowCodec<R> {
   /** The maximum size of a row's key, and of an indexed value. */
@@ -187,8 +188,8 @@ final class RowCodec<R> {
   /**
    * Computes the index keys of a stored row, for filling a new index. Like a write, this method
    * uses the deserialized row, because a serializer may round a value, and a write must produce the
-   * same keys as a later backfill or check. For each index whose keys cannot be computed, the
-   * result contains the index's {@linkplain RowKeys#failureKeyOf failure key}.
+   * same keys as this method does later. For each index whose keys cannot be computed, the result
+   * contains the index's {@linkplain RowKeys#failureKeyOf failure key}.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

@@ -341,9 +341,9 @@ public final class ViewWriter {
 
     /**
      * Returns the reservation to send with the commit. A reservation blocks competing commits for a
-     * limited time, and a duration of 0 requests no reservation. The duration grows with the time
-     * that the transaction has already spent, because a slow handler both needs a longer
-     * reservation and has spent more time.
+     * limited time, and a duration of 0 requests no reservation. The duration is the time that the
+     * transaction has already spent, within a lower and an upper limit. The reservation should last
+     * for another attempt, and a slow handler makes each attempt take longer.
      */
     Reservation reservation() {
       var waited = clock.read().millis() - waitingSince;

@@ -7,14 +7,16 @@ import java.util.stream.IntStream;
 
 /**
  * Identifies the state of all event groups (the Raft groups of the event store) at one position of
- * the archive (the continuous backup). A restore or a standby uses cuts to describe both its target
- * and how far it has come. Two restores that have reached equal cuts have equal data, even if they
- * started from different base backups.
+ * the archive (the continuous backup). A restore or a standby (a copy of the data that keeps
+ * applying new writes from the archive) uses cuts to describe both its target and how far it has
+ * come. Two restores that have reached equal cuts have equal data, even if they started from
+ * different base backups.
  *
- * @param end the position in the archive: a segment, an offset and a time
- * @param generation the archive generation that contains the segment of {@code end}. The segment
- *     number alone is ambiguous, because a deposed archiver may have written a different segment
- *     with the same number
+ * @param end the position in the archive: a segment (an uploaded object with a range of writes), an
+ *     offset and a time
+ * @param generation the {@link ArchiveGeneration} (a period in which one node, the archiver, writes
+ *     the archive) that contains the segment of {@code end}. The segment number alone is ambiguous,
+ *     because a deposed archiver may have written a different segment with the same number
  * @param format the format version of the data
  * @param positions for each group, the last batch of writes that the cut includes completely
  */

@@ -3,10 +3,12 @@ package io.pekkoraft.internal.recovery.archive;
 /**
  * A report that an operator's command, such as {@code ctl archive --verify}, has found a corrupt or
  * missing object in the archive (the continuous backup). The report is passed to the {@link
- * Archiver}. The archiving node reads the object again before it records the damage in the catalog,
- * because the fault may be on the machine that ran the command.
+ * Archiver}. The archiving node reads the object again before it records the damage in the {@link
+ * ArchiveCatalog} (the archive's table of contents), because the fault may be on the machine that
+ * ran the command.
  *
- * @param isBase true if the object belongs to a base backup, or false if it is a segment
+ * @param isBase true if the object belongs to a base backup (a full backup), or false if it is a
+ *     segment (an upload with the subsequent writes)
  * @param segment the number of the segment, or the {@link BaseBackup#startSegment} that identifies
  *     the base backup
  * @param reason the message for the operator

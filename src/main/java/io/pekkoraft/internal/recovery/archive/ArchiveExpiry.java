@@ -171,7 +171,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
       archiver.requireWriting(own);
       if (!actions.isEmpty()) {
         actions.poll().run();
-      } else if (!archive.has(own)) { // Without the mount, deletions only appear to succeed.
+        // Abort if this generation's marker is missing. The archive's file system may then be
+        // unmounted, in which case deletions would appear to succeed but delete nothing.
+      } else if (!archive.has(own)) {
         throw new CancellationException("The archive has vanished.");
       } else if (number < below) {
         var folder = ArchiveGeneration.folderOf(number);

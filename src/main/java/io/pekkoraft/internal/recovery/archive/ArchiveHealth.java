@@ -31,8 +31,8 @@ final class ArchiveHealth {
   /**
    * Returns the current status of the archive as this node sees it. This method does not block.
    *
-   * @param problem the reason why the last round of the archiver or the last background task
-   *     failed, or empty if there was no failure
+   * @param problem the reason why the last periodic upload round of the archiver or the last
+   *     background task failed, or empty if there was no failure
    */
   static ArchiveStatus of(
       String location,
@@ -43,8 +43,9 @@ final class ArchiveHealth {
     var status = archiver.status();
     var catalog = status.confirmed();
     var newest = catalog.flatMap(ArchiveCatalog::newest);
-    // Use the larger of two measures of the age. The time since the last progress comes from the
-    // monotonic clock, so a wrong wall clock cannot hide an outage.
+    // Use the larger of the age of the newest restorable time and the time since the archive last
+    // advanced. The second measure comes from the monotonic clock, so a wrong wall clock cannot
+    // hide an outage.
     var age =
         newest
             .map(

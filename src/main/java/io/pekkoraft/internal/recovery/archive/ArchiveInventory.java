@@ -11,7 +11,11 @@ import java.util.stream.Stream;
 /**
  * The part of the {@link ArchiveCatalog} (the archive's table of contents) that records which base
  * backups exist and which data has been lost or has expired. The {@link BackgroundTasks} also keep
- * their state here, so that another node can continue their work when it becomes the archiver.
+ * their state here, so that another node can continue their work when it becomes the archiver (the
+ * node that writes the archive).
+ *
+ * <p>The archive is the continuous backup. It consists of base backups, which are full backups, and
+ * a numbered sequence of segments, each of which contains the writes of a few seconds.
  *
  * @param bases the base backups that have not expired, oldest first
  * @param gaps the places at which the sequence of segments is broken, in no particular order

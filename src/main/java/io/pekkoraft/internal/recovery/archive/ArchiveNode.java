@@ -230,7 +230,8 @@ public final class ArchiveNode {
       var started = ready.toCompletableFuture();
       // Upload the last writes twice during a shutdown. The first upload runs while the nodes still
       // form a quorum. The second upload covers the writes since the first, and is possible only if
-      // this node does not depend on any other node.
+      // this node is the only peer of every Raft group of the event store, and so needs no other
+      // node for a quorum.
       BooleanSupplier hasStarted = () -> started.isDone() && !started.isCompletedExceptionally();
       uploadAtStop(ShutdownPhases.of(system).transferLeadership(), hasStarted);
       uploadAtStop(
@@ -388,7 +389,9 @@ public final class ArchiveNode {
    */
   CompletionStage<Archived> archiveAll() {
     return archiver
-        .catchUp() // A new archiver must first start a generation for the snapshots.
+        // Run a round first, because snapshots are stored in the folder of an ArchiveGeneration,
+        // and a node that has just become the archiver starts its generation in a round.
+        .catchUp()
         .thenApplyAsync(earlier -> machines.storeNow(), snapshots.mailbox())
         .thenCompose(stored -> stored)
         .thenCompose(set -> archiver.catchUp().thenApply(catalog -> new Archived(catalog, set)));

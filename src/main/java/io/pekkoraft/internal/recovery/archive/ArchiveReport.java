@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node's view of the archive (the continuous backup), which the nodes exchange in every round
- * of their {@link Archiver}. The node that uploads segments, called the archiver, needs the reports
- * for the {@link OwnershipCheck}. The other nodes learn from the reports which segment is the
- * newest, so that they can read it.
+ * One node's view of the archive (the continuous backup), which the nodes exchange in every
+ * periodic round of their {@link Archiver}. The node that uploads segments (objects with the newest
+ * writes), called the archiver, needs the reports for the {@link OwnershipCheck}. The other nodes
+ * learn from the reports which segment is the newest, so that they can read it.
  *
  * @param location the archive location that the reporting node is configured to use
  * @param lastSeen the newest segment that the node has read at that location

@@ -15,14 +15,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * Periodically reads the whole archive (the continuous backup), so that bit rot is found before a
  * restore needs the affected object. No other check finds a bit that flips long after the upload:
  * the {@link MissingObjectCheck} looks only at names and sizes, and a restore drill (a test
- * restore) reads only the newest base backup.
+ * restore) reads only the newest base backup (full backup).
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments (the subsequent writes) up to the next backup, in
  * the same way as a restore. With the default settings, a pass covers 2 to 8 base backups and up to
  * 240,000 segments. The scrub therefore works in small portions, between which the other {@link
- * BackgroundTasks} run. It records its {@link Progress} in the catalog, so that another node can
- * continue the pass when it becomes the archiver.
+ * BackgroundTasks} run. It records its {@link Progress} in the {@link ArchiveCatalog}, so that
+ * another node can continue the pass when it becomes the archiver (the node that writes the
+ * archive).
  *
  * <p>If a base backup is damaged, a restore can start from an older backup, but nothing can replace
  * the segments after the newest base backup. A <em>short pass</em> therefore reads only those
@@ -114,7 +115,10 @@ final class ArchiveScrub {
     this.throttle = throttle;
   }
 
-  /** Returns the interval at which the objects that no older object can replace are verified. */
+  /**
+   * Returns the interval at which the segments after the newest base backup, which no other object
+   * can replace, are verified.
+   */
   static Duration shortPassInterval(ArchiveSettings settings) {
     return Collections.min(List.of(SHORT_PASS_INTERVAL, settings.scrubInterval()));
   }
@@ -267,8 +271,9 @@ final class ArchiveScrub {
       if (!next.equals(Next.END)) {
         return next;
       } else if (!reading.isIntact()) {
-        // Skip the segments after this backup, because they are now read as part of the chain of
-        // the previous base backup.
+        // Skip the segments after this backup, because the backup is damaged. A restore now reaches
+        // these segments from the previous base backup, so the pass reads them together with that
+        // backup.
         return endChain();
       } else if (base.isDamaged()) {
         // The backup was marked as damaged, but an operator has replaced it with an intact copy.

@@ -28,7 +28,7 @@ public record ArchiveSettings(
    * for example while the archive is unreachable. This is enough for 17 minutes at 1 MiB/s. The
    * space is divided equally among the node's replicas. A replica that exceeds its share drops its
    * unarchived writes. If no other replica has those writes, the archive records a gap and
-   * continues with a new base backup.
+   * continues with a new base backup (a full backup).
    */
   public static final long MAX_BACKLOG_BYTES = 1 << 30;
 
@@ -46,7 +46,7 @@ public record ArchiveSettings(
   /**
    * Returns the minimum time between two base backups that are triggered by the volume of writes.
    * Without this limit, a small store with many overwrites would get thousands of base backups, all
-   * of which are listed in every segment's catalog.
+   * of which are listed in the {@link ArchiveCatalog} that is part of every upload.
    */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));

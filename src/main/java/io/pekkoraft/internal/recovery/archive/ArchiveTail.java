@@ -17,11 +17,12 @@ import java.util.function.Predicate;
  * standby, which is a copy of the data that keeps applying new archive segments so that it can take
  * over from the cluster.
  *
- * <p>A {@link RestorePlanner} selects one {@link BackupChain}, that is, a base backup and the
- * unbroken sequence of segments after it. A standby outlives such a chain: its base backup expires
- * after about two weeks, and a segment may be lost after the standby has applied it. To advance,
- * this class therefore checks only that the next segment continues the running hashes of the state
- * that the reader has reached, which is described by an {@link ArchiveCut}.
+ * <p>A {@link RestorePlanner} selects one {@link BackupChain}, that is, a base backup (a full
+ * backup) and the unbroken sequence of segments after it. A standby outlives such a chain: its base
+ * backup expires after about two weeks, and a segment may be lost after the standby has applied it.
+ * To advance, this class therefore checks only that the next segment continues the state that the
+ * reader has reached, which is described by an {@link ArchiveCut}. The check compares the running
+ * hash that each event group (Raft group of the event store) maintains over its batches of writes.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
  * thread-safe.
@@ -138,9 +139,10 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns the number of the segment to read after {@code cut}. A new archiver may not have seen
-   * the last segments of a deposed archiver, and then reuses their numbers. A later archive
-   * generation is therefore always read from its first segment.
+   * Returns the number of the segment to read after {@code cut}. A new archiver (the node that
+   * writes the archive) may not have seen the last segments of a deposed archiver, and then reuses
+   * their numbers. A later {@link ArchiveGeneration} (the period of one archiver) is therefore
+   * always read from its first segment.
    */
   private long segmentAfter(ArchiveCut cut) {
     var next = Math.max(cut.segment() + 1, catalog().firstSegment());

@@ -7,10 +7,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The executor for archive work that may block indefinitely on the archive's location, for example
- * on a lost network mount. Every task gets a thread immediately, so a hanging task does not delay
- * other tasks. The threads are daemon threads, so they do not keep the JVM alive, and they exit
- * when they are idle. This class is thread-safe.
+ * The executor for the work on the archive (the continuous backup), which may block indefinitely on
+ * the archive's location, for example on a lost network mount. Every task gets a thread
+ * immediately, so a hanging task does not delay other tasks. The threads are daemon threads, so
+ * they do not keep the JVM alive, and they exit when they are idle. This class is thread-safe.
  */
 final class ArchiveThreads implements Executor {
   private final Executor pool;

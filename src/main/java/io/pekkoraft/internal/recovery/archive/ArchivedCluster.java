@@ -13,9 +13,10 @@ import java.util.stream.IntStream;
  * stores. {@link RunningCluster} implements this interface over the network, and the tests of the
  * archive's logic implement it with a model.
  *
- * <p>Lists of surveys, fences and positions have one element for each event group (Raft group of
- * the event store), ordered by group number. No method waits for another node. A returned future
- * fails if a group does not respond in time.
+ * <p>The lists of {@link Survey}s, {@link Fence}s and {@link BatchPosition}s have one element for
+ * each event group (Raft group of the event store), ordered by group number. Each group commits its
+ * writes in numbered batches. No method waits for another node. A returned future fails if a group
+ * does not respond in time.
  */
 interface ArchivedCluster {
   /** Returns the cluster's active format version. */
@@ -23,8 +24,8 @@ interface ArchivedCluster {
 
   /**
    * Returns true if this node leads the first event group and should therefore write the archive.
-   * If two nodes both consider themselves the archiver, the node with the newer {@link
-   * ArchiveGeneration} wins.
+   * That node is called the archiver. If two nodes both consider themselves the archiver, the node
+   * with the newer {@link ArchiveGeneration} wins.
    */
   boolean isArchiver();
 

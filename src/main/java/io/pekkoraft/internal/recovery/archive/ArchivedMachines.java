@@ -17,15 +17,16 @@ import java.util.stream.LongStream;
  * machine group is a Raft group that runs one of the application's own state machines on nodes that
  * the library chooses.
  *
- * <p>Archive segments cannot hold the commands of these groups, because a restore does not have the
- * application's classes and so could not apply the commands. Instead, the archiver periodically
- * stores a <em>set</em> with one snapshot of each group, in the format of a backup. A restore uses
- * the newest set that is not later than its target time. If there is no such set after its base
- * backup, the restore uses the snapshots in the base backup.
+ * <p>Archive segments (the frequent uploads of new events) cannot hold the commands of these
+ * groups, because a restore does not have the application's classes and so could not apply the
+ * commands. Instead, the archiver (the node that writes the archive) periodically stores a
+ * <em>set</em> with one snapshot of each group, in the format of a backup. A restore uses the
+ * newest set that is not later than its target time. If there is no such set after its base backup
+ * (the full backup from which it starts), the restore uses the snapshots in the base backup.
  *
- * <p>The catalog does not list the sets, because about two thousand are stored per week. The sets
- * are numbered within the folder of their {@link ArchiveGeneration}, and expire with that
- * generation. For a group that has not changed, a set refers to an earlier set of the same
+ * <p>The {@link ArchiveCatalog} does not list the sets, because about two thousand are stored per
+ * week. The sets are numbered within the folder of their {@link ArchiveGeneration}, and expire with
+ * that generation. For a group that has not changed, a set refers to an earlier set of the same
  * generation, so a snapshot never expires before the sets that need it.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.
@@ -92,8 +93,8 @@ record ArchivedMachines(Archive archive) {
         generations.stream().filter(it -> it.number() >= base.generation().number()).toList();
     if (!offer(sinceBase, isInTime.and(precedesBase.negate()), saved)
         && !saved.offerUnchecked(baseFiles)) {
-      // Fall back to sets from before the base backup, because a group was unavailable during that
-      // backup.
+      // Fall back to sets from before the base backup, because some group has no snapshot in the
+      // later sets or in the backup. That happens if the group was unavailable during the backup.
       offer(generations, precedesBase, saved);
     }
     return saved;

@@ -495,7 +495,9 @@ final class Archiver implements BackgroundJob {
     }
     var damage = Archive.damageOf(() -> readBack(upload.catalog(), own.catalog));
     if (damage.isPresent()) {
-      endGeneration(); // Objects are never replaced, so the next attempt needs a new folder.
+      // End the generation, because the damaged object must not be overwritten. The next attempt
+      // uses the folder of a new generation.
+      endGeneration();
       throw damage.get();
     }
     if (!archive.isNewest(own.generation)) {

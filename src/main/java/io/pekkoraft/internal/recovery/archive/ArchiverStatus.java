@@ -7,8 +7,10 @@ import java.util.Optional;
 /**
  * An immutable snapshot of what a node's {@link Archiver} has found out about the archive (the
  * continuous backup). A step of the archiver can block on the archive location for minutes, so the
- * archiver publishes this value for threads that must not wait. A segment is <em>confirmed</em>
- * when the node has successfully read it, or at least its catalog, from the location.
+ * archiver publishes this value for threads that must not wait. A segment (an uploaded object with
+ * writes) starts with a catalog, the table of contents of the archive. A segment is
+ * <em>confirmed</em> when the node has successfully read it, or at least its catalog, from the
+ * location.
  *
  * @param confirmed the catalog of the newest confirmed segment. Empty until this node has read a
  *     catalog, and whenever {@code refusal} is present
@@ -19,7 +21,7 @@ import java.util.Optional;
  * @param archiverId the ID of the last archive generation that this process has started. The ID is
  *     kept after the generation has ended, as proof that this cluster wrote the generation
  * @param problem the reason why this node's last attempt to write failed. Empty after a success,
- *     and on a node that is not the archiver
+ *     and on a node that is not the archiver (the one node that uploads segments)
  * @param refusal the reason why the cluster must not write to the location. It is kept until the
  *     next segment is confirmed, even if the leader changes in the meantime
  * @param lastDrill the newest result of a restore drill (a test restore). It is kept if the

@@ -75,8 +75,9 @@ final class BaseUpload implements BackgroundJob {
   /**
    * Creates the job, and starts opening the consistent cut.
    *
-   * @param before the catalog of a segment that is already confirmed, so that the backup is certain
-   *     to contain all writes up to that segment
+   * @param before the catalog of a segment (an uploaded object with writes) that the {@link
+   *     Archiver} has already uploaded and verified, so that the backup is certain to contain all
+   *     writes up to that segment
    * @param nextAttempt a function that returns the number of a new folder in the archive generation
    *     of {@code before}
    */

@@ -9,9 +9,10 @@ import org.apache.pekko.actor.Address;
 
 /**
  * The operations that two jobs need from the nodes that hold replicas. A {@link StopAttempt} closes
- * the cluster for writes so that a standby can take over, and a {@link ShutdownUpload} archives the
- * last writes when the whole cluster shuts down. {@link OrderlyStop} implements the operations with
- * requests between the nodes. No method blocks.
+ * the cluster for writes so that a standby (a copy of the data that follows the archive, which is
+ * the continuous backup) can take over, and a {@link ShutdownUpload} archives the last writes when
+ * the whole cluster shuts down. {@link OrderlyStop} implements the operations with requests between
+ * the nodes. No method blocks.
  */
 interface ClosingNodes {
   /** The progress of a node's coordinated shutdown. */

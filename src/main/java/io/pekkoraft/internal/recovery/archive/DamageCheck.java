@@ -12,10 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies base backups and segments in the archive (the continuous backup) on behalf of the {@link
- * BackgroundTasks}, and records in the catalog if an object is missing or corrupt. The times that
- * depend on that object are then no longer reported as restorable, the status shows a warning, and
- * the {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
+ * Verifies base backups (full backups) and segments (the subsequent writes) in the archive (the
+ * continuous backup) on behalf of the {@link BackgroundTasks}, and records in the {@link
+ * ArchiveCatalog} if an object is missing or corrupt. The times that depend on that object are then
+ * no longer reported as restorable, the status shows a warning, and the {@link BaseBackupTask}
+ * takes a new base backup. Nothing is deleted.
  *
  * <p>A single failed read is not proof of damage, because all objects appear to be missing while
  * the archive's file system is not mounted. Damage is therefore recorded only if a read fails, the

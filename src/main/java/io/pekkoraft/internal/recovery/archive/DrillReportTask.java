@@ -9,12 +9,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The background task that copies new {@link DrillReport}s (the results of test restores) into the
  * {@link ArchiveCatalog}, so that the status of every node shows them. If a drill has failed, the
- * tested base backup no longer allows older backups to expire, and a new base backup is taken
- * immediately.
+ * tested base backup (a full backup in the archive) no longer allows older backups to expire, and a
+ * new base backup is taken immediately.
  *
  * <p>The catalog contains the last result that was copied. A node that has just become the archiver
- * reads the reports backward from the newest until it reaches that result, so no report is missed
- * or applied twice. This class is not thread-safe.
+ * (the node that writes the archive) reads the reports backward from the newest until it reaches
+ * that result, so no report is missed or applied twice. This class is not thread-safe.
  */
 final class DrillReportTask implements BackgroundTasks.Task {
   private static final Logger LOG = LoggerFactory.getLogger(DrillReportTask.class);

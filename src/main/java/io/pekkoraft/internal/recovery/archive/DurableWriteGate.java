@@ -273,8 +273,8 @@ public final class DurableWriteGate {
    * Opens or closes the node according to the stops and promotions in the archive, and returns when
    * the next check is due. This method blocks.
    *
-   * @param hasUsedArchive returns true if this node has ever confirmed a segment at the configured
-   *     archive location
+   * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
+   *     with writes) from the configured archive location
    */
   Next check(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     try {

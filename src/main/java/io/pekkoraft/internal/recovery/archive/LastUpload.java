@@ -33,8 +33,8 @@ final class LastUpload implements BackgroundJob {
   /**
    * Creates the job.
    *
-   * @param hurryBases starts a run of the {@link BackgroundTasks}, which take a base backup if one
-   *     is due. Archived writes cannot be restored without a base backup
+   * @param hurryBases starts a run of the {@link BackgroundTasks}, which take a base backup (a full
+   *     backup) if one is due. Archived writes cannot be restored without a base backup
    */
   LastUpload(Archive archive, RunningCluster cluster, Archiver archiver, Runnable hurryBases) {
     this.archive = archive;

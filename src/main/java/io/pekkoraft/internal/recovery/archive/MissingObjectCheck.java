@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * A background task that checks every 10 minutes whether the base backups and segments that the
- * {@link ArchiveCatalog} refers to still exist in the backup archive. Without this check, the
- * status would show times that cannot be restored, for example after a lifecycle rule of the S3
- * bucket has deleted an object.
+ * A background task that checks every 10 minutes whether the base backups (full backups) and
+ * segments (the subsequent writes) that the {@link ArchiveCatalog} refers to still exist in the
+ * backup archive. Without this check, the status would show times that cannot be restored, for
+ * example after a lifecycle rule of the S3 bucket has deleted an object.
  *
  * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
  * weekly. This check therefore looks at names and sizes, and passes only suspicious segments to the

@@ -56,8 +56,10 @@ public final class OperatorNotes {
   }
 
   /**
-   * Records that {@code ctl erase} has just run, and throws if a standby has already been promoted.
-   * The method writes two notes, because the loss of a single newest note could not be detected.
+   * Records that {@code ctl erase} has just run, and throws if a standby has already been promoted,
+   * that is, turned into a new cluster. The method writes two notes, so that one remains if the
+   * other is lost. A reader could not detect the loss of a single newest note, because the
+   * remaining numbers would have no gap.
    *
    * <p>A promotion first writes its own object to the archive, and then reads the notes. This
    * method uses the opposite order: it writes the notes, and then looks for a promotion. As a

@@ -75,8 +75,9 @@ public final class OrderlyStop {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How long to wait for the archiver to upload all remaining data. The timeout is long because the
-   * snapshots of the machine groups may be large.
+   * How long to wait for the archiver (the node that writes the archive) to upload all remaining
+   * data. The timeout is long because the snapshots of the machine groups (the groups of {@code
+   * ClusterRaft}) may be large.
    */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(10);
 
@@ -141,8 +142,9 @@ public final class OrderlyStop {
 
   /**
    * Implements {@code ctl close}, which closes the cluster for writes. The result completes when
-   * the archive has a {@link FinalSegment}, or fails with a {@link BackupException}. If an attempt
-   * is already running on this node, the call returns the result of that attempt.
+   * the archive has a {@link FinalSegment} (the point up to which it contains every acknowledged
+   * write), or fails with a {@link BackupException}. If an attempt is already running on this node,
+   * the call returns the result of that attempt.
    */
   public CompletionStage<Done> close() {
     var result = new CompletableFuture<Done>();
@@ -158,8 +160,8 @@ public final class OrderlyStop {
    * Implements {@code ctl open}, which reopens a closed cluster for writes. The result completes
    * when all nodes that respond accept writes, or fails with a {@link BackupException}.
    *
-   * @param isForced whether to reopen the cluster even if a standby has been promoted, which
-   *     abandons that promotion
+   * @param isForced whether to reopen the cluster even if a standby has been promoted, that is,
+   *     turned into a new cluster. Reopening abandons that promotion
    */
   public CompletionStage<Done> open(boolean isForced) {
     AUDIT.info("Request to open the cluster for writes{}.", isForced ? " by force" : "");
@@ -394,8 +396,9 @@ public final class OrderlyStop {
       if (!writers.of(0).isLeading()) {
         return notHere;
       }
-      // Upload only if this node's copy of the placement table lists all current machine groups,
-      // because the archiver would otherwise miss a newly created group.
+      // Upload only if this node's copy of the placement table, which records the groups and their
+      // nodes, lists all current machine groups, because the archiver would otherwise miss a newly
+      // created group.
       var machines = placement.machines();
       return machines
           .servingNow()

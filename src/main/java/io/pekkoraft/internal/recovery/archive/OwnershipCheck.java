@@ -87,13 +87,13 @@ final class OwnershipCheck {
   private int advances;
 
   /**
-   * The information from the archive, the nodes and the event groups on which the ownership check
-   * is based.
+   * The information from the archive, the nodes and the event groups (the Raft groups of the event
+   * store) on which the ownership check is based.
    *
    * @param reports the reports of all nodes that have responded, including this node
    * @param end the result of searching the archive for its newest segment
-   * @param lastSeenCatalog the catalog of the newest segment that any node has seen, if that
-   *     segment is intact
+   * @param lastSeenCatalog the catalog (the archive's table of contents, which is part of each
+   *     segment) of the newest segment that any node has seen, if that segment is intact
    * @param found the newer of the catalog in {@code end} and {@code lastSeenCatalog}
    * @param positions the last batch of each event group
    * @param foreignHistory the objection if the last writes in the archive cannot be shown to be

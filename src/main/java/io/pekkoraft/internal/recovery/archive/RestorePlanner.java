@@ -447,8 +447,8 @@ public final class RestorePlanner {
 
   /**
    * Verifies the archive: reads and checks each base backup, the segments between that backup and
-   * the next, and the snapshots of the machine groups. Objects that expire during the verification
-   * do not cause an error.
+   * the next, and the snapshots of the machine groups (the groups of {@code ClusterRaft}). Objects
+   * that expire during the verification do not cause an error.
    *
    * @return the time ranges that can be restored
    */

@@ -4,7 +4,8 @@ import java.time.Instant;
 
 /**
  * The point to which an operator wants to restore from the backup archive: a time, an offset, or
- * the newest write. PostgreSQL calls this the recovery target. The {@link RestorePlanner} finds the
+ * the newest write. An offset is the position of a write in the order of all writes to the event
+ * store. PostgreSQL calls such a point the recovery target. The {@link RestorePlanner} finds the
  * corresponding position in the archive.
  */
 public sealed interface RestorePoint {
@@ -16,7 +17,7 @@ public sealed interface RestorePoint {
 
   /**
    * Returns the point that includes all archived writes, even if the timestamps of the newest
-   * writes are not trusted.
+   * writes are not trusted because a clock may have been wrong.
    */
   static RestorePoint newest() {
     return new Newest();

@@ -10,11 +10,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The data that a restore or a standby cluster reads: base backups (full backups), and the segments
- * with the writes that follow them. An {@link ArchiveTail} reads this data from a backup archive. A
- * {@link SingleBackup} is the special case of one base backup without segments. Positions in the
- * data are given as an {@link ArchiveCut}, which identifies the state of all event groups at one
- * point.
+ * The data that a restore or a standby (a restore that keeps applying the newest writes) reads:
+ * base backups (full backups), and the segments with the writes that follow them. An {@link
+ * ArchiveTail} reads this data from a backup archive. A {@link SingleBackup} is the special case of
+ * one base backup without segments. Positions in the data are given as an {@link ArchiveCut}, which
+ * identifies the state of all event groups (the Raft groups that store the event store's entities)
+ * at one point.
  *
  * <p>Call {@link #refresh} before reading from the source. The methods block, throw a {@link
  * BackupException} on failure, and never write to the source. Implementations need not be
@@ -24,9 +25,9 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   /**
    * The result of planning a restore to a {@link RestorePoint}.
    *
-   * @param state identifies the data with which the new cluster starts
+   * @param state identifies the data with which the restored cluster starts
    * @param base the base backup from which the restore starts. Its manifest describes the groups
-   *     and replicas of the former cluster
+   *     and replicas of the cluster that was backed up
    * @param info a description of the restored data for the user
    */
   record Selection(ArchivedState state, Route route, BackupDirectory base, BackupInfo info) {}

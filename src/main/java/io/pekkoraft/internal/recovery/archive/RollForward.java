@@ -16,10 +16,12 @@ import java.util.function.LongConsumer;
 
 /**
  * Reads the data for a restore from the backup archive: first a base backup (a full backup), and
- * then the segments with the later writes, one after the other, up to a given position. The {@link
+ * then the segments with the later writes, one after the other, up to a given position. The writes
+ * belong to event groups, the Raft groups that store the event store's entities. The {@link
  * RestorePlanner} creates the instances. Archive verification, the restore drill (a test restore)
- * and the {@link ArchiveScrub} read with this class. A restore into data directories takes only its
- * plan from this class, and applies the same checks in {@link ArchiveTail}.
+ * and the {@link ArchiveScrub} (the background verification of the archive) read with this class. A
+ * restore into data directories takes only its plan from this class, and applies the same checks in
+ * {@link ArchiveTail}.
  *
  * <p>A segment with the right name and checksum could still come from a clone of the cluster. Each
  * segment must therefore continue the running hash that each event group keeps over its numbered
@@ -78,8 +80,8 @@ public final class RollForward {
   }
 
   /**
-   * Creates an instance for a background task that already has the catalog and has chosen the base
-   * backup.
+   * Creates an instance for a background task that already has the catalog (the archive's table of
+   * contents) and has chosen the base backup.
    */
   static RollForward of(
       Archive archive, ArchiveCatalog catalog, BaseBackup base, ArchivePosition end) {
@@ -116,9 +118,10 @@ public final class RollForward {
   }
 
   /**
-   * Returns the newest archived snapshots of the machine groups that are not later than the end of
-   * the restore. A restore to the very end of the archive uses the newest snapshots, even if they
-   * are slightly newer than the last segment.
+   * Returns the newest archived snapshots of the machine groups (the Raft groups that run the
+   * application's own state machines) that are not later than the end of the restore. A restore to
+   * the very end of the archive uses the newest snapshots, even if they are slightly newer than the
+   * last segment.
    */
   public SavedMachines machines() {
     try {

@@ -49,7 +49,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * has applied, and for their backlogs, and it answers the same requests from them. A
  * <em>backlog</em> consists of the batches that a replica retains until they have been archived.
  * The <em>archiver</em> is the node that uploads to the archive, which is the leader of the first
- * event group.
+ * event group. Event groups are the Raft groups that store the event store's entities.
  *
  * <p>This class is thread-safe.
  */
@@ -81,8 +81,8 @@ final class RunningCluster implements ArchivedCluster {
     /** Requests the report, and also asks the archiver to start an upload round immediately. */
     AWAITED_REPORT,
     /**
-     * Requests the report, and also passes an operator's override of the {@link OwnershipCheck} to
-     * the archiver.
+     * Requests the report, and also passes an operator's override of the {@link OwnershipCheck}
+     * (the check that the archive belongs to this cluster) to the archiver.
      */
     @JsonProperty("CONSENT")
     OVERRIDE

@@ -25,10 +25,11 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
- * Restores event groups into a temporary directory (a {@link ScratchArea}), and reads them there.
- * The command-line tool, which is the only user of this class, needs this for two purposes: the
- * restore drill, which is a test restore that proves that a backup is usable, and reading a single
- * entity as it was at a given time.
+ * Restores event groups (the Raft groups that store the event store's entities) from a backup or
+ * from the archive (the continuous backup) into a temporary directory (a {@link ScratchArea}), and
+ * reads them there. The command-line tool, which is the only user of this class, needs this for two
+ * purposes: the restore drill, which is a test restore that proves that a backup is usable, and
+ * reading a single entity as it was at a given time.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure. An instance can be used
  * only once.

@@ -18,17 +18,18 @@ import java.util.stream.Stream;
  * Builds one {@link ArchiveSegment}, the next object to upload to the backup archive, for the
  * {@link UploadPlanner}.
  *
- * <p>Each event group commits its writes in numbered batches, and keeps a running hash over them.
- * Each replica retains the batches that have not been archived yet in its <em>backlog</em>. The
- * builder fetches these batches from the backlogs, and checks that they continue the running hashes
- * recorded in the archive.
+ * <p>Each event group (a Raft group that stores a share of the event store's entities) commits its
+ * writes in numbered batches, and keeps a running hash over them. Each replica retains the batches
+ * that have not been archived yet in its <em>backlog</em>. The builder fetches these batches from
+ * the backlogs, and checks that they continue the running hashes recorded in the archive.
  *
  * <p>After an outage, the backlogs can be far larger than a segment. Reading one group after the
  * other would fill the segment with the first group's writes, but a segment must contain the writes
- * of all groups up to the same offset. The builder therefore always fetches from the group that is
- * furthest behind. For example, the segment becomes full when group 0 has been read up to offset
- * 7000, and group 1 up to 6500. The segment then ends at 6500, and is called <em>partial</em>,
- * because it leaves writes for the next segment.
+ * of all groups up to the same offset (the position of a write in the order of the writes of all
+ * groups). The builder therefore always fetches from the group that is furthest behind. For
+ * example, the segment becomes full when group 0 has been read up to offset 7000, and group 1 up to
+ * 6500. The segment then ends at 6500, and is called <em>partial</em>, because it leaves writes for
+ * the next segment.
  *
  * <p>An instance can be used only once. It fetches one page of batches at a time, so its callbacks
  * never run concurrently.

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A job that keeps all nodes running during a shutdown of the whole cluster, until the backup
- * archive contains the last commands of the machine groups (the groups of {@code ClusterRaft}).
+ * archive contains the last commands of the machine groups (the Raft groups that run the
+ * application's state machines through {@code ClusterRaft}).
  *
  * <p>The archive normally receives a snapshot of a machine group only every few minutes, and taking
  * a snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
@@ -27,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * in an order that all nodes share asks the archiver (the node that writes the archive) to upload
  * everything, and then lets the other nodes continue their shutdown.
  *
- * <p>Unlike {@code ctl close}, the job does not close any node for writes and does not declare a
- * {@link FinalSegment}. The nodes therefore do not need the archive in order to start again.
+ * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
+ * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has
+ * every acknowledged write). The nodes therefore do not need the archive in order to start again.
  */
 final class ShutdownUpload implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownUpload.class);

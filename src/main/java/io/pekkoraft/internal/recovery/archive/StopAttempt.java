@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The job behind {@code ctl close}. It closes a cluster for writes, and declares a {@link
  * FinalSegment} in the backup archive, so that a standby cluster can take over without losing an
- * acknowledged write.
+ * acknowledged write. The archive receives the writes in uploads called segments, and the final
+ * segment is the one up to which the archive contains every acknowledged write. A standby is a set
+ * of nodes that continuously restore the archive.
  *
  * <p>The fact that no new segments arrive in the archive does not prove that the archive is
  * complete, because a cluster that is cut off from its archive looks the same as a stopped cluster.
@@ -37,8 +39,8 @@ final class StopAttempt implements BackgroundJob {
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
   /**
-   * How long the job waits in one state for a missing leader or archiver, for example during an
-   * election, before the attempt fails.
+   * How long the job waits in one state for a missing leader or archiver (the node that uploads to
+   * the archive), for example during an election, before the attempt fails.
    */
   static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -74,8 +76,8 @@ final class StopAttempt implements BackgroundJob {
     CATCHING_UP,
     CLOSING,
     /**
-     * The job waits until the event groups have committed the writes that they accepted before the
-     * nodes were closed.
+     * The job waits until the event groups (the Raft groups that store the event store's entities)
+     * have committed the writes that they accepted before the nodes were closed.
      */
     DRAINING,
     ARCHIVING,

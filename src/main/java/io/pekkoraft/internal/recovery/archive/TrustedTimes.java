@@ -16,11 +16,11 @@ import java.util.Optional;
  * is part of the {@link ArchiveCatalog}, which the {@link Archiver} uploads with each segment (the
  * writes of one upload round).
  *
- * <p>Writes are ordered by their offsets, but an operator asks for a time. The simple approach,
- * stopping at the first write with a later timestamp, fails if a clock was wrong. For example, at
- * 10:30 the clocks jump an hour ahead, and at 10:35 they are set back. The writes in between have
- * timestamps from 11:30 on. A restore to 10:45 would stop at the first of these writes, and
- * silently lose 15 minutes.
+ * <p>Writes are ordered by their offsets (their positions in the order of all writes to the event
+ * store), but an operator asks for a time. The simple approach, stopping at the first write with a
+ * later timestamp, fails if a clock was wrong. For example, at 10:30 the clocks jump an hour ahead,
+ * and at 10:35 they are set back. The writes in between have timestamps from 11:30 on. A restore to
+ * 10:45 would stop at the first of these writes, and silently lose 15 minutes.
  *
  * <p>This class therefore divides the archive into {@link TrustedTimeRange}s, in each of which the
  * time ran normally. In the example, the ranges are "until 10:30" and "from 10:35". A restore to

@@ -68,12 +68,12 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
 
   /**
    * Fails if the entity's first events had already been deleted at the archived time, for example
-   * by event retention, and a projection that has no known gap may read the entity. The check is
-   * skipped if {@code force} is set.
+   * by event retention, and a projection that has no known gap (events that were removed before the
+   * projection read them) may read the entity. The check is skipped if {@code force} is set.
    *
-   * <p>The deleted events are not brought back. A view that has ignored the deleted entity, or has
-   * deleted its rows, would build rows from the later events alone, and would not report that
-   * events are missing.
+   * <p>The deleted events are not brought back. A view (a projection's read model in the event
+   * store) that has ignored the deleted entity, or has deleted its rows, would build rows from the
+   * later events alone, and would not report that events are missing.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

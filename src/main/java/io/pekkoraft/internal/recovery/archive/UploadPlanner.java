@@ -13,7 +13,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what the next segment of the backup archive contains, and computes the {@link
  * ArchiveCatalog} (the archive's table of contents) that is stored with it. The {@link Archiver}
- * calls this class in each upload round, and uploads the result. There are three cases:
+ * calls this class in each upload round, and uploads the result. A segment contains the writes of
+ * the event groups (the Raft groups that store the event store's entities) since the previous
+ * segment. A restore applies the segments to a base backup (a full backup). There are three cases:
  *
  * <ol>
  *   <li>The event groups have committed new batches of writes. The segment contains these batches.

@@ -11,7 +11,10 @@ import java.util.List;
  */
 public interface BackupContent extends BackupFiles, AutoCloseable {
 
-  /** Returns the last batch of writes that the backup contains for each event group. */
+  /**
+   * Returns the last batch of writes that the backup contains for each event group (a Raft group
+   * that stores a share of the event store's entities).
+   */
   List<BatchPosition> positions();
 
   /**

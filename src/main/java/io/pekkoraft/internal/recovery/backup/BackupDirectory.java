@@ -49,9 +49,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the {@link BackupManifest}, which describes the contents;
- *   <li>the data files. For each event group, these are the files of a database checkpoint, and a
- *       file with the batches of writes that follow the checkpoint. For each other group, there is
- *       a snapshot file;
+ *   <li>the data files. For each event group (a Raft group that stores a share of the event store's
+ *       entities), these are the files of a database checkpoint (a point-in-time copy of a RocksDB
+ *       database), and a file with the batches of writes that follow the checkpoint. For each other
+ *       group, there is a snapshot file;
  *   <li>the file {@code checksums}, in which each line has a file's name and its SHA-256 hash. The
  *       files of checkpoints are not listed there, because the manifest contains their CRC-32C
  *       checksums.
@@ -231,7 +232,8 @@ public final class BackupDirectory {
 
   /**
    * Returns the folders of the earlier backups in the same archive to which this backup refers for
-   * the snapshots of unchanged machine groups.
+   * the snapshots of unchanged machine groups (the Raft groups that run the application's own state
+   * machines).
    */
   public Collection<String> referencedFolders() {
     return manifest.unchangedMachineGroups().values();

@@ -76,8 +76,9 @@ record BackupManifest(
 
   /**
    * Describes the backup of one event group. The group's folder contains the files of a database
-   * checkpoint of one replica, and the file {@code batches} with the batches of writes from that
-   * checkpoint up to the instant of the backup.
+   * checkpoint of one replica (a point-in-time copy of the replica's RocksDB files), and the file
+   * {@code batches} with the batches of writes from that checkpoint up to the instant of the
+   * backup.
    *
    * @param position the position of the group after the last of these batches
    * @param lastScrub the time at which the scrub (the background verification) last compared the

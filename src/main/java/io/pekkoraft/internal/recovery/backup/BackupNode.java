@@ -65,9 +65,10 @@ public final class BackupNode implements Extension {
   }
 
   /**
-   * Includes the cluster's event groups and machine groups in all later backups from this node.
-   * This method is called when the placement, which assigns these groups to nodes, has started on
-   * this node.
+   * Includes the cluster's event groups (which store the event store's entities) and machine groups
+   * (which run the state machines of {@code ClusterRaft}) in all later backups from this node. This
+   * method is called when the placement layer, which decides which nodes hold the replicas of these
+   * groups, has started on this node.
    */
   public void include(BackupScope placed) {
     scope = Optional.of(placed);
@@ -108,7 +109,7 @@ public final class BackupNode implements Extension {
 
   /**
    * Returns a new backup like {@link #stream}, but only of the event groups, without the plain
-   * groups and the machine groups.
+   * groups (whose peers the application spawns itself) and the machine groups.
    */
   public InputStream streamEventStore() {
     return new BackupStream(

@@ -4,9 +4,10 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import java.util.Optional;
 
 /**
- * The groups that the library places on the cluster's nodes: the machine groups of {@code
- * ClusterRaft}, and the event groups of the event store. A backup contains all of these groups,
- * regardless of which node takes the backup.
+ * The Raft groups whose replicas the library assigns to the cluster's nodes: the machine groups,
+ * which run the application's state machines through {@code ClusterRaft}, and the event groups,
+ * which store the event store's entities. A backup contains all of these groups, regardless of
+ * which node takes the backup.
  *
  * @param eventGroups empty if the cluster does not use the replicated journal
  */

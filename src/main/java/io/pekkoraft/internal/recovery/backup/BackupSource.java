@@ -38,7 +38,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *   <li>a snapshot of each plain group (a group whose peers the application spawns itself) on this
  *       node;
  *   <li>a snapshot of each machine group (a group of {@code ClusterRaft});
- *   <li>the {@link EventGroupFiles}, which contain the event store's data.
+ *   <li>the {@link EventGroupFiles}, which contain a database checkpoint (a point-in-time copy of
+ *       the files) of each event group. Event groups are the Raft groups that store the event
+ *       store's entities.
  * </ul>
  *
  * <p>The files stay readable until {@link #close} is called, while the cluster continues to accept

@@ -40,8 +40,9 @@ final class BackupStream extends InputStream {
   private final Supplier<CompletableFuture<BackupSource>> opener;
 
   /**
-   * The attempt to take the snapshots and checkpoints. Null before the first read, and after a
-   * restart until the next read.
+   * The attempt to take the snapshots and the database checkpoints (point-in-time copies of the
+   * files) of which the backup consists. Null before the first read, and after a restart until the
+   * next read.
    */
   private @Nullable CompletableFuture<BackupSource> opening;
 
@@ -117,8 +118,8 @@ final class BackupStream extends InputStream {
     }
     files.addAll(source.files());
     var manifest = source.next(files.remove()).join();
-    // There may be no data files, because a cluster without the journal may have no machine group
-    // yet.
+    // There may be no data files, because a cluster without the replicated journal has only the
+    // groups of ClusterRaft, and may not have created any of them yet.
     hasEnded = files.isEmpty();
     return new BackupFrame(Kind.MANIFEST, manifest);
   }

@@ -18,9 +18,10 @@ import java.util.stream.IntStream;
 
 /**
  * The part of a backup that contains the event store's data, which is read from the nodes of the
- * event groups' leaders. For each event group, it consists of a database checkpoint and the batches
- * of writes from that checkpoint up to a {@link ConsistentCut}, an instant that is common to all
- * groups.
+ * event groups' leaders. An event group is a Raft group that stores a share of the entities. For
+ * each event group, the backup contains a database checkpoint (a point-in-time copy of one
+ * replica's RocksDB files) and the batches of writes from that checkpoint up to a {@link
+ * ConsistentCut}, an instant that is common to all groups.
  *
  * <p>Taking a checkpoint flushes the replica's database and hard-links all its files. That is too
  * slow to do while the groups' writes are paused for the consistent cut. The checkpoints are

@@ -14,10 +14,11 @@ import java.util.function.LongConsumer;
 
 /**
  * Writes the data of a backed-up event store into the databases of a new cluster ({@link
- * StagedGroups}), which may have a different number of event groups. The groups of the backup are
- * called the <em>old groups</em>, and the groups of the new cluster the <em>new groups</em>. If the
- * number of groups is the same, the files are copied unchanged. Otherwise, each key is rewritten
- * into the new group to which it belongs; see {@link Regrouping}.
+ * StagedGroups}), which may have a different number of event groups (the Raft groups that store the
+ * event store's entities). The groups of the backup are called the <em>old groups</em>, and the
+ * groups of the new cluster the <em>new groups</em>. If the number of groups is the same, the files
+ * are copied unchanged. Otherwise, each key is rewritten into the new group to which it belongs;
+ * see {@link Regrouping}.
  *
  * <p>Call {@link #fill} for each old group in ascending order, then {@link #write} for the changes
  * that follow the backup, and finally {@link #finish}. This class keeps no progress of its own.
@@ -148,9 +149,9 @@ public final class GroupRewrite {
   }
 
   /**
-   * Returns the highest offset that the former cluster can have assigned by the time {@code
-   * nowMicros}. Unlike {@link StagedGroups#offsetBound}, the result is also correct before {@link
-   * #finish} has been called.
+   * Returns the highest offset (position in the order of all writes) that the backed-up cluster can
+   * have assigned by the time {@code nowMicros}. Unlike {@link StagedGroups#offsetBound}, the
+   * result is also correct before {@link #finish} has been called.
    */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);

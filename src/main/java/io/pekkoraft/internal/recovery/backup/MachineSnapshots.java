@@ -156,7 +156,8 @@ public final class MachineSnapshots {
 
   /**
    * Returns the names of the machine groups that are serving, and therefore have data, according to
-   * this node's copy of the placement table. That copy may be out of date.
+   * this node's copy of the placement table, which records the groups and the nodes of their
+   * replicas. That copy may be out of date.
    */
   public List<String> groups() {
     return placement.machines().serving();

@@ -23,7 +23,9 @@ import java.util.UUID;
 /**
  * Describes the cluster that a restore or the promotion of a standby creates: which Raft groups
  * exist, which data directories hold their peers, and the random ids that distinguish these groups
- * from those of any other cluster.
+ * from those of any other cluster. A standby is a restore that keeps applying the newest writes
+ * from a cluster's continuous backup, until an operator promotes it to a running cluster. The
+ * <em>former cluster</em> is the cluster that was backed up.
  *
  * <p>All restored data directories must agree on this information, or their peers would not
  * recognize each other as members of the same groups. It is therefore generated only once, by
@@ -196,8 +198,9 @@ public record NewCluster(
 
   /**
    * Returns a copy of this description that is marked as the result of a planned promotion without
-   * data loss. The locks in the cluster's machine groups then do not have to wait for holders that
-   * the snapshots might not include.
+   * data loss. After any other restore, a lock may have been granted after the snapshot was taken,
+   * so the locks in the machine groups have to wait for such unknown holders. With this mark, they
+   * do not have to wait.
    *
    * <p>The flag is not set if the data has the format of release 0.3.0. Some nodes of such a
    * standby may still run that release and would ignore the flag, so the replicas of a group would

@@ -10,10 +10,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The snapshot from which a restored group that runs an application's state machine (a plain group
- * or a machine group) starts. The snapshot contains the saved state, timers and state machine
- * version, but no client sessions. Its term and index are chosen by {@link NewStart}, so that
- * fencing tokens of the former group are not issued again.
+ * The snapshot from which a restored group that runs an application's state machine starts, whether
+ * the application spawns its peers (a plain group) or the library does (a machine group). The
+ * snapshot contains the saved state, timers and state machine version, but no client sessions. Its
+ * term and index are chosen by {@link NewStart}, so that the restored group does not reuse the
+ * terms and indexes of the <em>former group</em> (the group that was backed up), which applications
+ * use as fencing tokens.
  *
  * @param file the name of the file in {@code backup} that contains the saved snapshot
  * @param highestSaved the term or the index of the saved snapshot, whichever is higher
@@ -44,7 +46,7 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
    *     all founding members of the group
    * @param isFinal true if the snapshot includes every command of the former group. The state
    *     machine is then not notified of a restore, because nothing that it has granted, such as a
-   *     lock, can have been lost. The indexes still jump ahead
+   *     lock, can have been lost. The first term and index are still chosen by {@link NewStart}
    */
   void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {

@@ -31,9 +31,10 @@ import java.util.function.Supplier;
  * entities) while they are being restored from a backup.
  *
  * <p>A staged database does not belong to a Raft peer yet; {@link #adopt} turns it into a replica
- * at the end. A standby can therefore fill the databases long before its promotion chooses the ids
- * of the new groups. Commands that only read a backup, such as an export or the restore drill (a
- * test restore), use the same code and never adopt the databases.
+ * at the end. A standby (a restore that keeps applying the newest writes) can therefore fill the
+ * databases long before an operator promotes it to a running cluster, which is when the ids of the
+ * new groups are chosen. Commands that only read a backup, such as an export or the restore drill
+ * (a test restore), use the same code and never adopt the databases.
  *
  * <p>Each group has one directory for each replica that is restored. For example, the database of
  * group 2 is the subdirectory {@code events-2} of each of that group's directories, where a later
@@ -305,10 +306,11 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Returns an upper bound for the event store offsets that the former cluster can have assigned by
-   * {@code nowMicros}, including offsets assigned after the backup, as far as the data of these
-   * groups shows. Offsets are derived from the clock, but the current time alone is not such a
-   * bound, because a group's offsets may run ahead of the clock.
+   * Returns an upper bound for the event store offsets (positions in the order of all writes) that
+   * the former cluster, from which the backup was taken, can have assigned by {@code nowMicros},
+   * including offsets assigned after the backup, as far as the data of these groups shows. Offsets
+   * are derived from the clock, but the current time alone is not such a bound, because a group's
+   * offsets may run ahead of the clock.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()

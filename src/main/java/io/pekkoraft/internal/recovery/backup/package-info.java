@@ -4,10 +4,12 @@
  * explained in docs/internals/decisions/recovery.md.
  *
  * <p>Start with {@code BackupDirectory}, which describes what is stored. When a backup is taken,
- * {@code ConsistentCut} determines the state of all event groups at one instant, {@code
- * BackupSource} reads the groups' database checkpoints, {@code BackupStream} sends the files, and
- * {@code BackupWriter} stores them. During a restore, {@code StagedGroups} turns the files back
- * into databases, and {@code RestoredPeers} writes the rest of a data directory. The package {@code
- * standby} runs these restore steps for every restore, not only for a standby cluster.
+ * {@code ConsistentCut} determines the state of all event groups (the Raft groups that store the
+ * event store's entities) at one instant, {@code BackupSource} reads the groups' database
+ * checkpoints, {@code BackupStream} sends the files, and {@code BackupWriter} stores them. During a
+ * restore, {@code StagedGroups} turns the files back into databases, and {@code RestoredPeers}
+ * writes the rest of a data directory. The package {@code standby} runs these restore steps for
+ * every restore, not only for a standby cluster (a restore that keeps applying new writes from the
+ * archive).
  */
 package io.pekkoraft.internal.recovery.backup;

@@ -33,8 +33,9 @@ import java.util.stream.Stream;
  * Converts the content of the event groups (the Raft groups that store the event store's entities)
  * into the lines of one export, on behalf of {@link Exporter}. The header comes first, followed by
  * the selected entities with their events, snapshots and durable states. A full export continues
- * with the projections, the deletion markers and the offsets from which no query may resume. The
- * last line has the line count.
+ * with the projections, the deletion markers (which let a projection detect that it has missed
+ * deleted events) and the offsets from which no query may resume, for example because a restore has
+ * discarded their writes. The last line has the line count.
  */
 final class ExportLines {
   private final Selection selection;

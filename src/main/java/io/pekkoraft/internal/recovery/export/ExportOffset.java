@@ -16,9 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The offset from which the next incremental export continues. An export is written from a backup
- * of the event store. A node determines this offset before that backup starts, so the backup
- * contains every write up to this offset.
+ * The offset from which the next incremental export continues. An offset is the position of a write
+ * in the order of all writes to the event store. An export is written from a backup of the event
+ * store. A node determines this offset before that backup starts, so the backup contains every
+ * write up to this offset.
  *
  * <p>The last offset in the backup cannot be used instead. A backup briefly pauses writes in all
  * event groups (the Raft groups that store the entities), and that pause can time out. A group

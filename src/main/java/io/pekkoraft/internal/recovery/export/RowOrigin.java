@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The secondary index keys that a row of a view had when it was exported. Only the application can
- * compute index keys. Without the exported keys, the indexes of an imported view cannot answer
- * queries until the view's projection has run and filled them again.
+ * The secondary index keys that a row of a view had when it was exported. A view is a read model
+ * that a projection maintains in the event store. Only the application can compute index keys.
+ * Without the exported keys, the indexes of an imported view cannot answer queries until the view's
+ * projection has run and filled them again.
  *
  * <p>Index keys repeat fields of the row, so they must not be imported after an edit that has, for
  * example, removed personal data from the row. The keys are therefore used only if the hash of the

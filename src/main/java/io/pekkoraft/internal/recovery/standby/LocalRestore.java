@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Restores all data directories of a new cluster in one process, from a single backup or from the
- * archive. For each directory, it runs a {@link Standby} (the job that restores one directory) with
+ * archive (the continuous backup, which consists of full backups and of segments with the later
+ * writes). For each directory, it runs a {@link Standby} (the job that restores one directory) with
  * a fixed end position. The standbys lock, load, resume and finish their directories as they do on
  * separate machines. A directory is <em>prepared</em> when only renames remain to be done, and
  * <em>published</em> when its files have been moved into place, so that a node can start on it.
@@ -67,9 +68,9 @@ public final class LocalRestore implements BackgroundJob {
   private static final long REHEARSAL_BYTES = 32 << 20;
 
   /**
-   * An erasure deadline that is never reached, because a restore does not remove deleted data from
-   * its files. The restored databases record the time of their oldest unerased deletion, and the
-   * new cluster erases the data accordingly.
+   * The deadline for erasure, which is the physical removal of deleted data from the files. This
+   * deadline is never reached, because a restore does not erase data. The restored databases record
+   * the time of their oldest unerased deletion, and the new cluster erases the data accordingly.
    */
   private static final Duration NO_ERASURE = Duration.ofDays(365_000);
 

@@ -25,8 +25,10 @@ import java.util.stream.IntStream;
  * Implements {@code pekko-raft backup promote}, which turns a standby into a new cluster. A standby
  * is a set of nodes that continuously restore the archive (the continuous backup) of the <em>former
  * cluster</em>. The promotion first <em>fences</em> the former cluster, by writing an object to the
- * archive that makes that cluster reject writes. It then stores a <em>decision</em>, which fixes
- * the archive position (the <em>cut</em>) and the new ids for all standby nodes.
+ * archive that makes that cluster reject writes (it is then <em>shut out</em>). It then stores a
+ * <em>decision</em>, which fixes the archive position (the <em>cut</em>) at which all standby nodes
+ * stop, and the ids of the new cluster. The archive receives the writes in uploads called
+ * <em>segments</em>.
  *
  * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
  * continues to acknowledge writes. Only the {@link FinalSegment} that {@code ctl close} writes
@@ -35,8 +37,9 @@ import java.util.stream.IntStream;
  *
  * <p>The cut is normally the end of the archive, which each node then reaches on its own. If the
  * archive is lost, the nodes cannot advance, and may be one segment apart. In that case, the cut is
- * the newest state for which every event group has a replica on some node. The nodes that do not
- * have this state join the new cluster without data.
+ * the newest state for which every event group (a Raft group that stores a share of the event
+ * store's entities) has a replica on some node. The nodes that do not have this state join the new
+ * cluster without data.
  *
  * <p>A decision cannot be changed, because nodes may already have carried it out. However, the
  * decision becomes <em>void</em> if the former cluster is reopened for writes, which only the
@@ -351,9 +354,9 @@ public final class Promotion {
 
   /**
    * Returns the number of the archive segment at which {@code ctl erase} last removed deleted data
-   * from the former cluster's files, according to the note that this command leaves in the archive.
-   * If the note is missing or unreadable, the result is {@code Long.MAX_VALUE}, which makes the
-   * nodes remove all deleted data from their files.
+   * from the former cluster's files, according to the note that {@code ctl erase} leaves in the
+   * archive. If the note is missing or unreadable, the result is {@code Long.MAX_VALUE}, which
+   * makes the nodes remove all deleted data from their files.
    */
   private Optional<Long> lastErasure() {
     return ifReadable(

@@ -44,9 +44,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The job has three phases. First, it agrees with the other nodes, through the {@link
  * StandbyCoordination}, on the event groups (the Raft groups that store the entities) that this
  * node holds. Then it follows the archive, by loading a base backup and applying each new segment.
- * A {@link Promotion} <em>freezes</em> the nodes, so that they accept no newer segment, and stores
- * a <em>decision</em> with the cut and the ids of the new cluster. Finally, the job advances to
- * that cut and <em>publishes</em> the result as a data directory on which a node can start.
+ * A {@link Promotion} is the command that turns the standby into a running cluster, the <em>new
+ * cluster</em>. It <em>freezes</em> the nodes, so that they accept no newer segment, and stores a
+ * <em>decision</em> with the cut and the ids of the new cluster. Finally, the job advances to that
+ * cut and <em>publishes</em> the result as a data directory on which a node can start.
  *
  * <p>This class also performs every ordinary restore, from an archive or from a single backup. A
  * restore is a standby whose cut is fixed from the start, and which promotes itself when all nodes
@@ -378,7 +379,9 @@ public final class Standby implements BackgroundJob {
       tail.refresh();
       return tail.clusterId() != source;
     } catch (BackupException e) {
-      return false; // The former cluster's archive may have been deleted since.
+      // Assume the same source if the source cannot be read, because the former cluster's archive
+      // may have been deleted since this directory was finished.
+      return false;
     }
   }
 
@@ -573,7 +576,8 @@ public final class Standby implements BackgroundJob {
     try {
       refresh(); // This call throws if the decision belongs to an earlier standby in this location.
     } catch (BackupException e) {
-      // Ignore the failure, because the former cluster's archive may have been deleted since.
+      // Ignore the failure, because the former cluster's archive may have been deleted since the
+      // promotion.
     }
     decided.takeover().ifPresent(this::requireNotAbandoned);
     if (!decided.cluster().shape().isCluster() || options.run().isPresent()) {
@@ -767,8 +771,8 @@ public final class Standby implements BackgroundJob {
   /**
    * Throws if the promotion has become void because the former cluster was reopened, which only the
    * archive shows. For a promotion that was reported as lossless, this method also throws if the
-   * archive cannot confirm that the former cluster is still shut out, unless the operator has
-   * waived the confirmation with {@code --force}.
+   * archive cannot confirm that the former cluster is still shut out (forced to reject writes),
+   * unless the operator has waived the confirmation with {@code --force}.
    */
   private void requireConfirmed(ArchivedStops.Takeover takeover, boolean isLossless) {
     var holds = new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.HOLDS;

@@ -115,7 +115,7 @@ public record StandbyCoordination(ObjectStore store) {
    * @param losses sentences that describe the possible data loss that the operator has accepted
    *     with {@code --force}
    * @param isFormerShutOut true if the archive contains the object that makes the former cluster
-   *     reject writes
+   *     reject writes, which is called shutting that cluster out
    * @param stop the number of the {@code ctl close} attempt that had closed the former cluster when
    *     it was shut out, or empty if that cluster may still have been accepting writes
    * @param takeover the facts with which a later check determines whether the former cluster has
@@ -335,8 +335,9 @@ public record StandbyCoordination(ObjectStore store) {
   }
 
   /**
-   * Allows the nodes to carry out a lossless decision even if the archive cannot confirm that the
-   * former cluster is still shut out, so that the decision may have become void.
+   * Allows the nodes to carry out a decision that reports no data loss even if the archive cannot
+   * confirm that the former cluster still rejects writes. The operator thereby accepts the risk
+   * that the former cluster has been reopened, which would make the decision void.
    */
   void waiveConfirmation() {
     store.create(FOLDER + UNCONFIRMED, "{}".getBytes(UTF_8));
@@ -357,7 +358,7 @@ public record StandbyCoordination(ObjectStore store) {
   Decision decide(Decision decision) {
     var first = createOrRead(PROMOTION, decision, Decision.class);
     // Freeze again, because the nodes look for a decision only while they are frozen, and another
-    // command may have thawed them.
+    // command may have canceled the freeze with thaw().
     freeze();
     return first;
   }

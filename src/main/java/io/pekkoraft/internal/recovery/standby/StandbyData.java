@@ -26,9 +26,15 @@ import java.util.stream.IntStream;
 
 /**
  * The databases of the event groups (the Raft groups that store the entities) on one node of a
- * standby. They contain a base backup and the archive segments that have been applied to it, and
- * are stored in a directory of their own. {@link StandbyReplay} decides what to load next. A
- * <em>cut</em> is the state of all event groups at one position in the archive.
+ * standby. A standby is a set of nodes that continuously restore the archive (the continuous
+ * backup) of a running cluster, the <em>former cluster</em>. When an operator promotes the standby,
+ * its nodes become the <em>new cluster</em>, which replaces the former cluster and may have a
+ * different number of event groups.
+ *
+ * <p>The databases contain a base backup (a full backup) and the archive segments (files with the
+ * later writes) that have been applied to it, and are stored in a directory of their own. {@link
+ * StandbyReplay} decides what to load next. A <em>cut</em> is the state of all event groups at one
+ * position in the archive.
  *
  * <p>Flushing after every segment would fill the databases with tiny table files. They are
  * therefore flushed once a minute, and a small file, the <em>note</em>, records the cut that is
@@ -78,9 +84,10 @@ final class StandbyData implements AutoCloseable {
    *     this node does not need them
    * @param cut the cut up to which the databases durably contain all writes
    * @param written the cut beyond which the databases contain no write
-   * @param erasedAt a segment number. The files contain no data that the cluster erased before it
-   *     archived this segment, because either the base backup was taken after that segment or the
-   *     files were rewritten after it
+   * @param erasedAt a segment number. The files contain no data that the former cluster erased
+   *     (removed from its own files with {@code ctl erase}) before it archived this segment,
+   *     because either the base backup was taken after that segment or the files were rewritten
+   *     without deleted data after it
    */
   private record Note(
       Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
@@ -94,8 +101,10 @@ final class StandbyData implements AutoCloseable {
     var directories = new TreeMap<Integer, List<Path>>();
     note.groups().own().forEach(group -> directories.put(group, List.of(path)));
     this.staged = new StagedGroups(files, directories);
-    // The backup of a cluster without the event store has no event groups and nothing to rewrite.
-    // Use equal, positive group counts in that case.
+    // GroupRewrite distributes the keys of the former cluster's groups to the new cluster's groups,
+    // and needs at least one group on each side. The backup of a cluster without the event store
+    // has no event groups. In that case, pass the new cluster's count (at least 1) as the former
+    // count too, so that GroupRewrite does not redistribute anything.
     var count = Math.max(1, groups().count());
     var formerCount = cut.groups() == 0 ? count : cut.groups();
     this.rewrite = new GroupRewrite(staged, files, formerCount, count, path.resolve(SCRATCH));
@@ -123,7 +132,8 @@ final class StandbyData implements AutoCloseable {
     var note = new Note(groups, base.folder(), 0, base.cut(), base.cut(), base.cut().segment());
     var data = new StandbyData(files, path, note);
     try {
-      // A cluster without an event store may be restored with an empty event store.
+      // The backup has no event groups if the former cluster had no event store. The new cluster
+      // may still have event groups, so create empty databases for them.
       if (base.cut().groups() == 0) {
         groups.own().forEach(data.staged::create);
       }
@@ -212,7 +222,9 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      saveErasedAt(0); // Forget the last erasure, because the archive is reusing segment numbers.
+      // Reset erasedAt, because the archive is reusing segment numbers, so the recorded number can
+      // no longer be compared with the numbers of new segments.
+      saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {
       save(note.filled(), note.cut(), written.with(step.cut()).with(goal));
@@ -260,17 +272,24 @@ final class StandbyData implements AutoCloseable {
   }
 
   /**
-   * Returns an upper bound for the offsets that the former cluster can have assigned in these
-   * groups by {@code time}; see {@link GroupRewrite#offsetBound}.
+   * Returns an upper bound for the offsets (positions in the order of all writes) that the former
+   * cluster can have assigned in these groups by {@code time}; see {@link
+   * GroupRewrite#offsetBound}.
    */
   long offsetBound(Instant time) {
     return rewrite.offsetBound(EpochMicros.of(time));
   }
 
   /**
-   * Durably applies the last changes that the groups need before they become part of the new
-   * cluster, including the lower limit for new offsets. These changes are identical on all nodes.
-   * The method can be repeated after a crash.
+   * Durably prepares the databases for the new cluster, in two steps. First, if the number of event
+   * groups has changed, the method merges the per-group records of the former groups, such as their
+   * last offsets; see {@link GroupRewrite#finish}. Then it makes each group assign only offsets
+   * that are above both {@code highestOffset} and the offsets that the former cluster can have
+   * assigned in that group by {@code time}. Otherwise, a projection that resumes from an offset of
+   * the former cluster would skip new events.
+   *
+   * <p>Both steps make the same changes in every replica of a group. The method can be repeated
+   * after a crash.
    */
   void finish(long highestOffset, Instant time) {
     rewrite.finish();

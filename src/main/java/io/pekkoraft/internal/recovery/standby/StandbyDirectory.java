@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the files in the data directory that one {@link Standby} node restores, either for a
- * standby (a continuous restore from the archive) or for an ordinary restore.
+ * standby (a continuous restore from the archive) or for an ordinary restore. The archive is a
+ * cluster's continuous backup. A <em>promotion</em> turns a standby into a new cluster, and becomes
+ * <em>void</em> if the archived cluster is reopened for writes. The <em>decision</em> of a
+ * promotion or restore fixes the data and the ids with which the new cluster starts.
  *
  * <p>A node must not start on a partially restored directory. Until the directory is finished, the
  * restored data is therefore kept in the subdirectory {@code unfinished-restore}, whose existence

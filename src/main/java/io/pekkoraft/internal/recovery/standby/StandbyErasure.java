@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes deleted data from the database files of a standby node within the deadline {@code
- * eraseWithin}, as a running node does for its replicas. A deletion only hides data in RocksDB, and
- * the bytes remain on disk until the files are rewritten. Without this class, a standby could keep
+ * eraseWithin}, as a running node does for its replicas. A standby node continuously restores the
+ * archive (the continuous backup) of a cluster. A deletion only hides data in RocksDB, and the
+ * bytes remain on disk until the files are rewritten. Without this class, a standby could keep
  * personal data long after the cluster has erased it.
  *
  * <p>Each database has an <em>erasure mark</em>, which is the time of its oldest deletion whose
@@ -134,11 +135,11 @@ final class StandbyErasure {
    * Returns true if a database must be rewritten now, which is normally the case when its oldest
    * unerased deletion is half as old as the deadline.
    *
-   * <p>Two kinds of deletions are due as soon as they arrive: deletions of events that were
-   * retained for a projection can already be half as old as the deadline, and deletions of unknown
-   * age are due immediately. To prevent these deletions from causing continuous rewrites, the
-   * rewrites of a database are spaced one eighth of the deadline apart. The spacing does not apply
-   * once a deletion has reached five eighths of the deadline.
+   * <p>Two kinds of deletions are due as soon as they arrive: deletions of events that the cluster
+   * retained until a projection had read them can already be half as old as the deadline, and
+   * deletions of unknown age are due immediately. To prevent these deletions from causing
+   * continuous rewrites, the rewrites of a database are spaced one eighth of the deadline apart.
+   * The spacing does not apply once a deletion has reached five eighths of the deadline.
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -22,7 +22,9 @@ import java.util.stream.Stream;
 /**
  * Advances the databases of one {@link Standby} node, step by step, to a <em>cut</em> of the
  * archive. The archive is the continuous backup, which consists of base backups and of segments
- * with the later writes. A cut is the state of the event store at one position in the archive.
+ * with the later writes. A cut is the state of the event store at one position in the archive. A
+ * standby keeps restoring the archive until an operator <em>promotes</em> it to a new cluster that
+ * replaces the archived cluster.
  *
  * <p>The node has up to two sets of databases, each a {@link StandbyData}. Normally, a step applies
  * the next segment to the <em>current</em> data. If the archive cannot continue the current data,
@@ -229,8 +231,8 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Removes deleted data from the files when its erasure deadline approaches. This method opens all
-   * databases, but does not access the archive.
+   * Removes deleted data from the files when the deadline for that removal approaches; see {@link
+   * StandbyErasure}. This method opens all databases, but does not access the archive.
    */
   void eraseIfDue() {
     if (next.isPresent()) {
@@ -272,9 +274,10 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Deletes {@code data} if its cut is older than the erasure deadline. This method is called for
-   * data that the archive cannot continue. Such data never receives later deletions, so it could
-   * contain data that must already have been erased.
+   * Deletes {@code data} if its cut is older than the erasure deadline (the time within which
+   * deleted data must be removed from the files). This method is called for data that the archive
+   * cannot continue. Such data never receives later deletions, so it could contain data that must
+   * already have been erased.
    */
   private void discardIfOverdue(StandbyData data) {
     if (!erasure.isOverdue(data.cut().time())) {

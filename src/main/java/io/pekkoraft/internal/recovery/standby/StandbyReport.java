@@ -9,11 +9,12 @@ import java.util.SortedSet;
 /**
  * The status that one node of a standby (a continuous restore from a cluster's archive)
  * periodically stores in the {@link StandbyCoordination}. {@link StandbyStatus} shows the reports
- * to the operator, and {@link Promotion} uses them to choose the data and the founding nodes of the
- * new cluster.
+ * to the operator, and {@link Promotion}, which turns the standby into a new cluster, uses them to
+ * choose the data and the founding nodes of the new cluster.
  *
  * @param directory the id of the node's data directory
- * @param groups the numbers of the event groups that are assigned to the node
+ * @param groups the numbers of the event groups (the Raft groups that store the event store's
+ *     entities) that are assigned to the node
  * @param data the state with which the node could be promoted even if the archive were lost, or
  *     empty if the node has no complete state
  * @param offsetBound an upper bound for the offsets that the archived cluster has assigned in these

@@ -27,8 +27,9 @@ final class StandbyScrub {
   private static final long BYTES_PER_SECOND = 16 << 20;
 
   /**
-   * The time limit for the last pass, which runs during the promotion. The limit is short, because
-   * neither the former nor the new cluster accepts writes while that pass runs.
+   * The time limit for the last pass, which runs while the standby is being promoted to a new
+   * cluster. The limit is short, because neither that cluster nor the cluster that it replaces
+   * accepts writes while that pass runs.
    */
   private static final Duration LAST_PASS_LIMIT = Duration.ofSeconds(5);
 

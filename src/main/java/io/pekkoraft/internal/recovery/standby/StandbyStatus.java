@@ -12,13 +12,14 @@ import java.util.Optional;
 
 /**
  * The status of a standby, as {@code pekko-raft backup standby} prints it. A standby is a set of
- * nodes that continuously restore the archive of a cluster, so that they can be promoted to replace
- * that former cluster. The component names are also the field names of the command's JSON output.
+ * nodes that continuously restore the archive (the continuous backup) of a cluster, so that they
+ * can be promoted to replace that former cluster. The component names are also the field names of
+ * the command's JSON output.
  *
  * @param abandonment present if the former cluster was reopened for writes after the promotion.
  *     This standby then cannot be promoted again, and the text tells the operator what to do
  * @param isFrozen true if a promotion has started. The nodes then do not advance to newer segments
- *     of the archive
+ *     (uploads of writes) of the archive
  * @param nodes the nodes that have reported, sorted by name
  */
 public record StandbyStatus(

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Queues the requests of one {@link Workload} that this node sends to one event group, and limits
- * how many of them are in flight. A {@link WriterClient} has one queue for each workload.
+ * Queues the requests of one {@link Workload} that this node sends to one event group (a Raft group
+ * that stores a share of the event store's entities), and limits how many of them are in flight. A
+ * {@link WriterClient} has one queue for each workload.
  *
  * <p>Requests are sent in <em>lists</em>. Several small writes share a list, whereas any other
  * request forms a list of its own. The <em>window</em> is the maximum number of lists and bytes in
@@ -104,8 +105,8 @@ final class CallQueue {
 
   /**
    * Returns true if the list counts toward the limit on lists in flight. A long poll, such as a
-   * watch for new events, does not count. It waits at the writer, so idle readers would otherwise
-   * fill the window.
+   * watch for new events, does not count. A long poll waits on the leader's node until there is
+   * something to report, so idle readers would otherwise fill the window.
    */
   private static boolean countsAsInFlight(List<StoreRequest<?>> list) {
     return !list.isEmpty() && !list.get(0).request.waits();

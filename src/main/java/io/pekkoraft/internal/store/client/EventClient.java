@@ -72,7 +72,8 @@ public interface EventClient {
 
   /**
    * Asks the event groups for the committed entries that a projection has not yet processed, given
-   * its positions in the feeds that it reads. This method writes nothing.
+   * its positions in the feeds that it reads. A feed is the sequence of entries of one query, such
+   * as the events with one tag. This method writes nothing.
    *
    * @param upTo the highest offset to consider, or {@link SourceBacklog#NOW} for all entries
    * @param mayBeStale true if a deposed leader may answer, so that the reads do not need a quorum

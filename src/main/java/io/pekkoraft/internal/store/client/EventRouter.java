@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link EventClient} of a node. It passes each request to the {@link WriterClient} of the
- * event group that stores the request's slice.
+ * event group that stores the request's slice. An event group is a Raft group that stores the
+ * entities of a range of Pekko's slices.
  *
  * <p>A node must not use the event groups before it has verified that its Pekko Cluster belongs to
  * the same event store. The router holds requests until then. If the node is rejected, all requests
@@ -122,9 +123,10 @@ public final class EventRouter implements EventClient {
   /**
    * Returns true if the clients may send requests to the event groups. This requires a committed
    * placement table, which records where the groups run, because until then nothing has confirmed
-   * the configured number of groups. It also requires that the node is not in an unverified
-   * cluster: requests that arrive before the placement table wait in the clients instead of in
-   * {@link #held}, and they must wait for the verification too.
+   * the configured number of groups. It also requires that the verification of this node's Pekko
+   * Cluster (see the class comment) is not pending. Holding requests in {@link #held} is not enough
+   * for that, because a request that arrives before this node has the placement table is passed to
+   * its client immediately, and waits there.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

@@ -23,9 +23,9 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * Receives lists of event store requests from other nodes, and submits them to the writers on this
- * node. A writer is the actor that serves the requests of one event group on the leader's node.
- * {@link WriterLink} is the sending side, and {@link ListFormat} defines the messages. This class
- * is thread-safe.
+ * node. A writer is the actor that serves the requests of one event group on the leader's node. An
+ * event group is a Raft group that stores a share of the entities. {@link WriterLink} is the
+ * sending side, and {@link ListFormat} defines the messages. This class is thread-safe.
  */
 public final class EventServer implements NodeService {
   static final String SERVICE = "raft-events/3";
@@ -55,9 +55,10 @@ public final class EventServer implements NodeService {
   }
 
   /**
-   * Registers the server as soon as this node has a committed placement table. It must not serve
-   * earlier, because the configured number of event groups may be wrong until the table confirms
-   * it. Without a cluster, this method does nothing.
+   * Registers the server as soon as this node has a committed placement table, which records the
+   * groups and the nodes that hold their replicas. It must not serve earlier, because the
+   * configured number of event groups may be wrong until the table confirms it. Without a cluster,
+   * this method does nothing.
    */
   public static void start(
       ActorSystem<?> system,

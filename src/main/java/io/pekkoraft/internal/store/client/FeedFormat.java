@@ -17,8 +17,10 @@ import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
 /**
  * The wire formats of the two requests that queries send between nodes, {@code Fetch} and {@code
- * Watch}, and of their results. They are written by hand instead of with CBOR, because each event
- * that a live query receives causes such a request.
+ * Watch}, and of their results. A fetch reads a page of a feed, which is the sequence of entries
+ * that a query reads, such as all events with one tag. A watch is a long poll for new writes. They
+ * are written by hand instead of with CBOR, because each event that a live query receives causes
+ * such a request.
  */
 final class FeedFormat {
   static final Format<Fetch> FETCH = new Format<>(FeedFormat::writeFetch, FeedFormat::readFetch);
@@ -117,8 +119,8 @@ final class FeedFormat {
   }
 
   /**
-   * Writes the hash of a feed's topic as an unsigned number, because a negative number would need
-   * ten bytes.
+   * Writes a feed's topic (a hash of its tag, entity type or persistence id) as an unsigned number,
+   * because a negative number would need ten bytes.
    */
   private static void writeTopic(RecordOutput out, int hash) {
     out.number(Integer.toUnsignedLong(hash));

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Lists the persistence ids of all event groups page by page, for the paged id queries and for
- * operator tools. The ids are in the order that {@link ListIds} defines: first by slice, and then
- * by their UTF-8 bytes.
+ * Lists the persistence ids of all event groups (the Raft groups that each store a share of the
+ * entities) page by page, for the paged id queries and for operator tools. The ids are in the order
+ * that {@link ListIds} defines: first by slice, and then by their UTF-8 bytes.
  */
 public final class IdListing {
   private static final int MAX_IDS_PER_REQUEST = 1000;
@@ -33,7 +33,8 @@ public final class IdListing {
    * Creates a listing of the ids that start with {@code prefix} and pass {@code filter}.
    *
    * @param timeout the timeout for each request
-   * @param prefix the prefix of the ids as they are stored, that is, including their namespace
+   * @param prefix the prefix of the ids as they are stored, that is, including their namespace,
+   *     which separates the ids of different tenants
    */
   public IdListing(
       EventClient client, Duration timeout, String prefix, Predicate<IdSummary> filter) {

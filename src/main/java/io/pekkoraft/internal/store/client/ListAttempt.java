@@ -16,9 +16,10 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to send a list of requests to the writer of an event group, which is the actor that
- * serves requests on the leader's node. {@link WriterClient} creates the attempt, and the {@link
- * EventTransport} reports the outcome of each request to it.
+ * One attempt to send a list of requests to the writer of an event group (a Raft group that stores
+ * a share of the entities). The writer is the actor that serves requests on the leader's node.
+ * {@link WriterClient} creates the attempt, and the {@link EventTransport} reports the outcome of
+ * each request to it.
  *
  * <p>Each request has its own outcome, which is passed to its caller immediately, so a write that
  * has to wait does not delay the others. A request whose failure allows a retry is

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Collects the outcomes of a list of requests that {@link EventServer} has received from another
  * node, and sends them back in one or more parts.
  *
- * <p>Usually all writes of a list are committed in the same batch, and the reply has a single part.
- * Otherwise, the outcomes of the completed writes are sent in an earlier part, so that they do not
- * wait for the remaining writes. This class is thread-safe.
+ * <p>The requests are executed by the <em>writer</em>, the actor on the leader's node that proposes
+ * writes to Raft in batches. Usually all writes of a list are committed in the same batch, and the
+ * reply has a single part. Otherwise, the outcomes of the completed writes are sent in an earlier
+ * part, so that they do not wait for the remaining writes. This class is thread-safe.
  */
 final class ListReply {
   final CompletableFuture<ByteString> lastPart = new CompletableFuture<>();
@@ -28,7 +29,7 @@ final class ListReply {
    * Creates the reply for a list with the given number of requests.
    *
    * @param afterWriter the executor that sends an earlier part. It runs the task after the writer
-   *     actor, which reports the outcomes, has finished its current turn
+   *     actor, which reports the outcomes, has finished processing its current message
    */
   ListReply(
       RequestFormat format, int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {
@@ -48,8 +49,8 @@ final class ListReply {
     if (--open == 0) {
       lastPart.complete(takePart());
     } else if (isNewPart) {
-      // Send the part later, because the other writes of the same batch complete in the writer's
-      // current turn and can join this part.
+      // Send the part later, because the other writes of the same batch complete while the writer
+      // processes its current message, and can join this part.
       afterWriter.execute(this::sendPart);
     }
   }

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link EventClient#readLocalReplica}, which reads from this node's own replica of an
- * event group. The caller can always ask the leader instead, so a replica that is missing, corrupt
- * or slow must neither fail nor stall the caller. In all of these cases the result is empty. This
- * class is thread-safe.
+ * event group (a Raft group that stores a share of the entities). The caller can always ask the
+ * leader instead, so a replica that is missing, corrupt or slow must neither fail nor stall the
+ * caller. In all of these cases the result is empty. This class is thread-safe.
  */
 final class LocalReplicaReads {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicaReads.class);

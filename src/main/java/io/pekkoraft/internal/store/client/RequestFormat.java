@@ -65,9 +65,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The wire format of the event store's requests and their results between nodes. A request starts
  * with a manifest, such as {@code append/2}, followed by its sender. The manifest identifies the
- * kind of request, and the format that belongs to a manifest never changes. Appends, the rows of
- * views, fetches and watches have handwritten formats, because they are the most frequent requests.
- * Everything else is encoded as CBOR.
+ * kind of request, and the format that belongs to a manifest never changes. Appends of events, the
+ * rows of views (read models in the event store), and the fetches and watches (long polls) of
+ * queries have handwritten formats, because they are the most frequent requests. Everything else is
+ * encoded as CBOR.
  *
  * <p>Events and payloads are not embedded in the CBOR data. They follow it as <em>attachments</em>,
  * in the order in which they occur, because Jackson would copy their bytes, and a snapshot can be

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * its result is delivered. It holds the deadline and the caller's callback, and remembers the
  * failures of earlier attempts.
  *
- * <p>The object is owned by the {@link WriterClient} of its event group, except while it is in
- * flight as part of a {@link ListAttempt}.
+ * <p>The object is owned by the {@link WriterClient} of its event group (the Raft group that stores
+ * the requested data), except while it is in flight as part of a {@link ListAttempt}.
  */
 public final class StoreRequest<R> implements WriterClient.Message {
   /**
@@ -70,7 +70,8 @@ public final class StoreRequest<R> implements WriterClient.Message {
 
   /**
    * Returns true if a request is retried after this failure. A request is retried even after an
-   * unknown outcome, because the group's writer recognizes a write that it has already stored.
+   * unknown outcome, because the group's writer (the actor that serves requests on the leader's
+   * node) recognizes a write that it has already stored.
    */
   static boolean repeatsAfter(@Nullable Throwable failure) {
     return failure instanceof NotLeader
@@ -101,9 +102,10 @@ public final class StoreRequest<R> implements WriterClient.Message {
    * <ul>
    *   <li>The writer rejects the request of a node that has been evicted from the cluster without
    *       looking for earlier attempts.
-   *   <li>A deletion or repair stores nothing that identifies its request, so a retry can conflict
-   *       with later writes. For example, a cleanup deletes a cart, the reply is lost, and the
-   *       customer saves a new cart. The second attempt of the deletion then fails with a conflict.
+   *   <li>A deletion or a repair (a change that a tool makes to an entity's stored data) stores
+   *       nothing that identifies its request, so a retry can conflict with later writes. For
+   *       example, a cleanup deletes a cart, the reply is lost, and the customer saves a new cart.
+   *       The second attempt of the deletion then fails with a conflict.
    * </ul>
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {

@@ -26,8 +26,9 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An actor that sends this node's requests to the writer of one event group. The writer is the
- * actor that serves the group's requests on the leader's node.
+ * An actor that sends this node's requests to the writer of one event group (a Raft group that
+ * stores a share of the entities). The writer is the actor that serves the group's requests on the
+ * leader's node.
  *
  * <p>Requests wait in one {@link CallQueue} for each {@link Workload}, and are sent in
  * <em>lists</em> of one or more requests. {@link RequestRetrier} finds the leader and delivers each

@@ -21,10 +21,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The {@link EventTransport} for one event group. It delivers a list of requests to the group's
- * writer, which is the actor that serves requests on the leader's node. If the target peer runs on
- * this node, the list is submitted directly. Otherwise the list is serialized and sent to the
- * {@link EventServer} of the peer's node.
+ * The {@link EventTransport} for one event group (a Raft group that stores a share of the
+ * entities). It delivers a list of requests to the group's writer, which is the actor that serves
+ * requests on the leader's node. If the target peer runs on this node, the list is submitted
+ * directly. Otherwise the list is serialized and sent to the {@link EventServer} of the peer's
+ * node.
  */
 final class WriterLink implements EventTransport {
   private final LocalAsk ask;

@@ -22,8 +22,9 @@ public interface ApplicationValues {
   CompletionStage<Object> decode(Payload payload);
 
   /**
-   * Describes how a row of a view differs from its deserialized copy, or returns empty if there is
-   * no difference. See {@link PayloadCodec#differenceOfRow}.
+   * Describes how a row of a view (a read model that is kept in the event store) differs from its
+   * deserialized copy, or returns empty if there is no difference. See {@link
+   * PayloadCodec#differenceOfRow}.
    */
   Optional<String> differenceOfRow(Object row, Object readBack);
 

@@ -78,12 +78,13 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Returns the namespace of the plugin. Callers must qualify persistence ids, entity types and
-   * tags with this namespace before they use them in requests.
+   * Returns the namespace of the plugin, which separates one tenant's data from that of other
+   * tenants in the same event store. Callers must qualify persistence ids, entity types and tags
+   * with this namespace before they use them in requests.
    *
    * @throws IllegalArgumentException if the plugin's section was passed to Pekko at run time and
-   *     has no valid namespace. The error is thrown here because the plugin's actors would receive
-   *     no reply if the plugin's constructor threw it
+   *     has no valid namespace. The error is thrown here and not in the plugin's constructor,
+   *     because a plugin that fails to start would never reply to the persistent actors that use it
    */
   public Namespace namespace() {
     return namespace.get();

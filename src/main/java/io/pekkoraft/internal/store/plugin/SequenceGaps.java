@@ -37,7 +37,8 @@ public final class SequenceGaps {
   /**
    * The gap of each individual actor, by persistence id and writer UUID. If a second actor with the
    * same id fills a gap, the gap is removed only from {@link #gaps}. The first actor's next write
-   * then still expects the old sequence number, and fails.
+   * then still expects the old sequence number and fails, as it should, because that actor has not
+   * seen the second actor's events.
    */
   private final Map<Writer, Gap> gapsOfWriters = latest();
 

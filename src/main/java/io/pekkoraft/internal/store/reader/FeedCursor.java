@@ -13,10 +13,10 @@ import java.util.LinkedList;
 import java.util.Optional;
 
 /**
- * The position of a {@link FeedReader} in one feed of one event group, together with a buffer of
- * the entries that have been read ahead. A feed is the ordered sequence of entries that a query
- * reads, such as all events with one tag. The reader has one cursor for each feed and group, and
- * merges their entries by offset.
+ * The position of a {@link FeedReader} in one feed of one event group (a Raft group that stores a
+ * share of the entities), together with a buffer of the entries that have been read ahead. A feed
+ * is the ordered sequence of entries that a query reads, such as all events with one tag. The
+ * reader has one cursor for each feed and group, and merges their entries by offset.
  *
  * <pre>
  *   delivered │ buffer │ to be fetched │ no entries │ unknown
@@ -125,8 +125,9 @@ final class FeedCursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    // A stale read does not matter to a projection, which receives deleted events anyway. The
-    // exception is the events of removed entities that the projection must ignore.
+    // A stale read may return deleted events, which does not matter to a projection, because
+    // deleted events are retained until it has processed them. The exception is a projection that
+    // starts below the offset up to which it must ignore entities that were removed as a whole.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -136,8 +137,9 @@ final class FeedCursor {
 
   /**
    * Records a write at {@code offset} that may have added entries to the feed. Call this method
-   * before the group's watermark is advanced. A cursor that is up to date skips ahead to the
-   * current watermark here, so with the new watermark it would skip the write.
+   * before the group's watermark is advanced. This method moves a cursor that is up to date ahead
+   * to the group's current watermark. If the watermark already covered the new write, the cursor
+   * would move past that write without reading it.
    */
   void changedUpTo(long offset) {
     keepsUp = !isBehind();

@@ -25,7 +25,8 @@ public record FeedQuery(
     List<Feed> feeds, SequenceRange numbers, long after, long seen, boolean isLive) {
   /**
    * The maximum number of feeds in one query. The number is limited because each feed needs a
-   * cursor in each event group, and a projection records each feed as one of its sources.
+   * cursor in each event group (a Raft group that stores a share of the entities), and a projection
+   * records each feed as one of its sources.
    */
   public static final int MAX_FEEDS = 64;
 

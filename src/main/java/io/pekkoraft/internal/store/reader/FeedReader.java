@@ -272,7 +272,8 @@ public final class FeedReader {
             new Watch(group.slice, group.lastOffset(), asked, true),
             progress -> {
               if (progress.watermark() < asked) {
-                // The group's writer replied before its watermark reached the end, so ask again.
+                // The group replied before its watermark had reached the end of the query, so ask
+                // again.
                 alignedEnd = 0;
               }
               end = Math.max(end, progress.boundary());

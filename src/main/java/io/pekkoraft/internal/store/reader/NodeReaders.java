@@ -23,9 +23,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the {@link FeedReader}s that run the event store queries of one node, and holds what these
- * readers share: one {@link GroupWatch} for each event group, and one {@link ReadBudget} for their
- * memory. Because of this sharing, an idle query causes no requests of its own, and the memory for
- * fetched entries stays bounded.
+ * readers share: one {@link GroupWatch} for each event group (a Raft group that stores a share of
+ * the entities), which keeps a long poll (a <em>watch</em>) for new writes pending, and one {@link
+ * ReadBudget} for their memory. Because of this sharing, an idle query causes no requests of its
+ * own, and the memory for fetched entries stays bounded.
  *
  * <p>All work runs as tasks of one {@link ReaderHost}, one task at a time, so the readers need no
  * locks. The public methods are thread-safe.
@@ -109,8 +110,8 @@ public final class NodeReaders {
    * Opens a reader for a projection. Unlike an ordinary reader, it also delivers deleted events
    * that the store has retained because a projection has not processed them yet.
    *
-   * @param removedTo for each feed, the offset up to which the projection ignores entities that
-   *     were removed as a whole (see {@link
+   * @param removedTo for each feed (such as one tag) that the query reads, the offset up to which
+   *     the projection ignores entities that were removed as a whole (see {@link
    *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}). The offset is 0 for a feed that
    *     is not in the map
    * @param onGap called when the reader finds a gap, which means that deleted events were removed

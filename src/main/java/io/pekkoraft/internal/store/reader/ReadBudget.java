@@ -75,9 +75,9 @@ final class ReadBudget {
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    // The response to a watch fills the buffers of several readers at once. Any of these readers
-    // that is not yet in holders calls this method next, so the budget can remain exceeded until
-    // the last reader has done so.
+    // The response to a watch (the node's long poll for new writes) fills the buffers of several
+    // readers at once. Any of these readers that is not yet in holders calls this method next, so
+    // the budget can remain exceeded until the last reader has done so.
     while (bufferedBytes > maxBufferedBytes && !holders.isEmpty()) {
       evict(holders.iterator().next());
     }

@@ -8,9 +8,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Holds the batches that the peer of a {@link Replica} has applied, but that have not yet been
- * written to the replica's database. The queue lets the peer apply batches without waiting for the
- * disk. While the queue is full, the peer pauses, which bounds the memory for the batches. This
- * class is thread-safe.
+ * written to the replica's database. A batch is an atomic set of puts and deletes that the group
+ * has committed through Raft. The queue lets the peer apply batches without waiting for the disk.
+ * While the queue is full, the peer pauses, which bounds the memory for the batches. This class is
+ * thread-safe.
  */
 final class BatchQueue {
   /** The approximate number of heap bytes that a queued batch uses in addition to its mutations. */
@@ -24,8 +25,9 @@ final class BatchQueue {
   /**
    * A batch that is waiting to be written.
    *
-   * @param source the binding of the peer that applied the batch
-   * @param fence the group's fence after the batch, which contains the batch's number
+   * @param source the object that connects the peer that applied the batch to its replica
+   * @param fence the group's {@link Fence} (its Raft state) after the batch, which contains the
+   *     batch's number
    */
   record Queued(ReplicaBinding source, Fence fence, Mutations mutations) {}
 

@@ -4,10 +4,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which batches a replica keeps in its {@link RetainedBatches}. Two kinds of readers need
- * these batches. The archive (the continuous backup) needs the batches that have not been archived
- * yet, and the receiver of a {@link Checkpoint} needs the batches that were written after the
- * checkpoint.
+ * Decides which batches a replica keeps in its {@link RetainedBatches}. A batch is an atomic set of
+ * puts and deletes that the group has committed. Two kinds of readers need these batches. The
+ * archive (the continuous backup) needs the batches that have not been archived yet, and the
+ * receiver of a {@link Checkpoint} (a copy of the database's files as of one batch) needs the
+ * batches that were written after the checkpoint.
  *
  * <p>If a reader falls so far behind that its batches could fill the disk, the replica stops
  * retaining them. That reader must then start again from a new checkpoint. This class is not

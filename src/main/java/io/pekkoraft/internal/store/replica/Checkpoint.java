@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * The manifest of a checkpoint. A checkpoint consists of the files of one replica's database as of
- * one batch. Checkpoints are used to transfer a whole database, both to copy a replica to another
- * node and to make a backup.
+ * one batch (an atomic, numbered set of puts and deletes). Checkpoints are used to transfer a whole
+ * database, both to copy a replica to another node and to make a backup.
  *
  * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. The
  * checkpoint and its replica can later have files with the same name but different content, and
@@ -22,8 +22,8 @@ import java.util.Optional;
  * @param group the name of the event group
  * @param peer the peer whose replica holds the checkpoint
  * @param id an id that is unique among the checkpoints of that peer
- * @param replica the replica record in the checkpoint's files, which identifies the last included
- *     batch
+ * @param replica the replica's metadata record in the checkpoint's files, which identifies the last
+ *     included batch
  * @param files all files that are needed to open the database
  */
 public record Checkpoint(

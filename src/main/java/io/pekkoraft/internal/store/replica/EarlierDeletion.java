@@ -8,10 +8,10 @@ import java.time.Duration;
  * time ago.
  *
  * <p>The bytes of deleted data must be erased from the files within a deadline that counts from the
- * deletion. Deleted events may be retained for a projection, however, so that their keys are
- * removed only by a later batch. That batch also deletes a key that contains the age of the
- * original deletion, and {@link ErasureMark} backdates the pending erasure by this age. The key
- * itself is never stored. Its format is:
+ * deletion. Deleted events may be retained until a projection has processed them, however, so that
+ * their keys are removed only by a later batch. That batch also deletes a key that contains the age
+ * of the original deletion, and {@link ErasureMark} backdates the pending erasure by this age. The
+ * key itself is never stored. Its format is:
  *
  * <pre>
  *   a, slice (2 bytes), age in milliseconds (8 bytes)

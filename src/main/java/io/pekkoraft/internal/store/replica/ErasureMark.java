@@ -17,7 +17,8 @@ final class ErasureMark {
   /**
    * The placeholder for the time of a deletion whose timestamp was not trusted (not confirmed by a
    * majority of the nodes). The erasure treats this value like any other time in the future, such
-   * as a timestamp from a clock that was ahead.
+   * as a timestamp from a clock that was ahead: the age of the deletion is unknown, so the erasure
+   * does not wait for the usual deadline.
    */
   private static final Instant UNKNOWN = Instant.ofEpochMilli(Long.MAX_VALUE);
 
@@ -67,9 +68,10 @@ final class ErasureMark {
   }
 
   /**
-   * Returns the time at which a batch was written, according to its first write marker. This time
-   * can be long ago if the batch is replayed after a restart. Returns {@link #UNKNOWN} if the
-   * marker's time is not trusted, and the current time if the batch has no write marker.
+   * Returns the time at which a batch was written, according to its first write marker (the record
+   * that ends one write in a batch and holds the write's time). This time can be long ago if the
+   * batch is replayed after a restart. Returns {@link #UNKNOWN} if the marker's time is not
+   * trusted, and the current time if the batch has no write marker.
    */
   private Instant timeOf(Mutations batch) {
     return batch.writeMarkers().stream()

@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
  * before the lease expires. This class is thread-safe.
  *
  * @param <V> the type of the handles, such as {@link PinnedHandle} or an action that resumes a
- *     paused writer
+ *     paused writer (the actor that proposes a group's writes)
  */
 public final class HeldHandles<V> {
   private final Duration lease;

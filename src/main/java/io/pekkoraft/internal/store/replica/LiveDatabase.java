@@ -82,9 +82,9 @@ final class LiveDatabase {
   }
 
   /**
-   * Reads the replica record from a checkpoint of this database. The checkpoint shares its table
-   * files with this database, so if the checkpoint is corrupt, this method also verifies the
-   * database.
+   * Reads the replica's metadata record from a {@link Checkpoint} of this database, which is a copy
+   * of its files as of one batch of writes. The checkpoint shares its table files with this
+   * database, so if the checkpoint is corrupt, this method also verifies the database.
    */
   StoredReplica recordIn(StoreFiles files, Path checkpoint) {
     try (var engine = files.openReadOnly(checkpoint)) {

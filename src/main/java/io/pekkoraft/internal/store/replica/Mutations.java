@@ -13,8 +13,10 @@ import java.util.function.Consumer;
 
 /**
  * A sequence of puts and deletes, which take effect in order. This is the content of a batch that
- * the writer of an event group replicates through Raft. The mutations are kept in serialized form,
- * so that a peer can handle a batch without parsing its keys.
+ * the writer of an event group replicates through Raft. An event group is a Raft group that stores
+ * a share of the entities, and its writer is the actor that serves requests on the leader's node.
+ * The mutations are kept in serialized form, so that a peer can handle a batch without parsing its
+ * keys.
  *
  * <p>A batch can contain several writes, and a {@link WriteMarker} marks the end of a write. The
  * serialized form is a sequence of mutations and write markers:
@@ -38,8 +40,9 @@ public record Mutations(Bytes bytes) {
   private static final int WRITE_MARKER = -2;
 
   /**
-   * Marks the end of one write within a batch and records the write's offsets, so that a restore
-   * can stop between two writes of the same batch. A write marker changes no data.
+   * Marks the end of one write within a batch and records the write's offsets (its positions in the
+   * order of all writes to the event store), so that a restore can stop between two writes of the
+   * same batch. A write marker changes no data.
    *
    * @param first the first offset of the write
    * @param last the last offset of the write

@@ -17,9 +17,9 @@ import java.util.function.Function;
 
 /**
  * The database of a replica that is being prepared for a node that has never run. A restore, or a
- * standby (a restore that keeps following the archive), fills the database and then turns it into a
- * replica with {@link #adoptAs}. Until then, the database can be in any directory on the node's
- * disk, and does not have its final group id and peer id.
+ * standby (a restore that keeps following the archive, which is the continuous backup), fills the
+ * database and then turns it into a replica with {@link #adoptAs}. Until then, the database can be
+ * in any directory on the node's disk, and does not have its final group id and peer id.
  *
  * <p>This class is thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the
  * disk fails.
@@ -37,7 +37,7 @@ public final class NewStore implements AutoCloseable {
   private final ReplicaDatabase database;
 
   /**
-   * Opens or creates the database, and deletes any retained batches in it.
+   * Opens or creates the database, and deletes any {@link RetainedBatches} in it.
    *
    * @param directory a directory that contains the files of a {@link Checkpoint}, the files of an
    *     earlier {@code NewStore}, or no files
@@ -62,7 +62,7 @@ public final class NewStore implements AutoCloseable {
 
   /**
    * Returns the fence (the Raft state) with which every restored replica of a new group starts. All
-   * restored data counts as the group's first batch.
+   * restored data counts as the group's first batch (a numbered, atomic set of puts and deletes).
    */
   public static Fence fenceOf(GroupId group) {
     return new Fence(0, 1, group.value(), List.of());

@@ -26,9 +26,10 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * The part of the event store that is on this node: the {@code state} directory within the data
  * directory, with one {@link Replica} for each event group that the node hosts. An event group is a
- * Raft group that stores a share of the entities. Peers, readers and background jobs, such as
- * backups, the scrub (the background check for corrupt data) and the erasure of deleted data, find
- * the local replicas through this extension.
+ * Raft group that stores a share of the entities. Its data changes in <em>batches</em>, which are
+ * numbered, atomic sets of puts and deletes. Peers, readers and background jobs, such as backups,
+ * the scrub (the background check for corrupt data) and the erasure of deleted data, find the local
+ * replicas through this extension.
  *
  * <p>This class is thread-safe. It needs no lock of its own, because the replicas share only
  * memory, threads and disk space.
@@ -300,8 +301,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns the total size, in bytes, of the batches that the replicas retain for the archive and
-   * for checkpoints (see {@link RetainedBatches}). This method does not block.
+   * Returns the total size, in bytes, of the batches that the replicas retain for the archive (the
+   * continuous backup) and for {@link Checkpoint}s, whose receivers need the later batches to catch
+   * up. See {@link RetainedBatches}. This method does not block.
    */
   public long retainedBytes() {
     return replicas.values().stream().mapToLong(Replica::retainedBytes).sum();

@@ -13,12 +13,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A long-lived read handle on the data of a replica as of one batch. The scrub (the background
- * check for corrupt data) reads it page by page to compare the replicas of a group.
+ * A long-lived read handle on the data of a replica as of one batch (a numbered, atomic set of puts
+ * and deletes). The scrub (the background check for corrupt data) reads it page by page to compare
+ * the replicas of a group.
  *
  * <p>While the handle is open, the storage engine keeps the values that later batches overwrite or
- * delete, so the erasure of deleted data has to wait. Reads fail once the replica has been removed
- * or replaced by a copy from another node.
+ * delete, so the erasure, which removes the bytes of deleted data from the files, has to wait.
+ * Reads fail once the replica has been removed or replaced by a copy from another node.
  *
  * <p>A handle can also <em>record</em> the batches that are stored after it was opened. It can then
  * be read as of any recorded batch, so replicas can be compared at the same batch without pausing

@@ -211,8 +211,9 @@ public final class Quarantine {
 
   /**
    * Throws a {@link StoreException} if the quarantine contains a database of the given replica.
-   * This check prevents a loss-of-quorum recovery from bootstrapping an empty group from the
-   * replica while the last copy of the group's data may be in the quarantine.
+   * This check prevents a loss-of-quorum recovery, in which an operator lets a group continue from
+   * one surviving replica, from starting with this replica's empty database while the last copy of
+   * the group's data may be in the quarantine.
    */
   void requireEmpty(String group, PeerId peer) {
     var names = entriesOf(group, peer).stream().map(Entry::name).toList();

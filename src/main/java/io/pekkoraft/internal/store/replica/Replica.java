@@ -25,10 +25,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The data of one replica of an event group on this node. The replica's peer (its Raft actor)
- * passes committed batches of puts and deletes to this class, which stores them in a database. The
- * class also serves reads, creates {@link Checkpoint}s, and can replace the database with a copy
- * from another node.
+ * The data of one replica of an event group (a Raft group that stores a share of the entities) on
+ * this node. The replica's peer (its Raft actor) passes committed batches of puts and deletes to
+ * this class, which stores them in a database. The class also serves reads, creates {@link
+ * Checkpoint}s (copies of the database's files as of one batch), and can replace the database with
+ * a copy from another node.
  *
  * <p>Only this class changes the replica's {@link ReplicaDirectory} and {@link ReplicaDatabase}. It
  * outlives restarts of the peer: each <em>run</em> of the peer, from its start until it stops, is
@@ -90,9 +91,10 @@ public final class Replica implements ReplicaStore {
   private Optional<FailureLatch> openedUnder = Optional.empty();
 
   /**
-   * The pending erasure of a database that has failed. It is kept here until the database has been
-   * reopened or moved to the quarantine, so that the erasure's deadline is not forgotten in the
-   * meantime.
+   * The pending erasure of a database that has failed. An erasure rewrites the files, within a
+   * deadline, so that they no longer contain deleted data. The value is kept here until the
+   * database has been reopened or moved to the quarantine, so that the erasure's deadline is not
+   * forgotten in the meantime.
    */
   private Optional<PendingErasure> erasureAtFailure = Optional.empty();
 
@@ -529,9 +531,9 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Deletes the retained batches that the archive has stored, unless a checkpoint still needs them.
-   * If {@code archived} has no position for this replica's group, no batch counts as archived,
-   * because the group may be new.
+   * Deletes the retained batches that the archive (the continuous backup) has stored, unless a
+   * checkpoint still needs them. If {@code archived} has no position for this replica's group, no
+   * batch counts as archived, because the group may be new.
    */
   void releaseArchived(List<BatchPosition> archived) {
     runLocked(
@@ -912,9 +914,9 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Durably assigns the replica's data to the new Raft group that an operator bootstraps from this
-   * replica after a loss of quorum, and returns the fence after the last stored batch. An
-   * unfinished copy is discarded, because it comes from the old group and the deletions of the new
-   * group would never reach it.
+   * replica after a loss of quorum, and returns the {@link Fence} (the group's Raft state) after
+   * the last stored batch. An unfinished copy is discarded, because it comes from the old group and
+   * the deletions of the new group would never reach it.
    *
    * @param hasMissedData true if the database had fewer batches than the peer's snapshot covers. In
    *     that case the method fails if the quarantine contains a database of this replica

@@ -16,6 +16,10 @@ import java.util.function.Supplier;
  * that holds its data. The binding queues the batches that the peer applies, and checks that the
  * stored data belongs to the peer's group and matches the peer's Raft log and snapshot.
  *
+ * <p>A batch is a numbered, atomic set of puts and deletes. The group's Raft state, its {@link
+ * Fence}, contains the number of the last batch and a running hash of all batches, the
+ * <em>digest</em>.
+ *
  * <p>After a failure, the binding rejects all further reads, writes and flushes, and the restarted
  * peer receives a new binding. Otherwise the peer could take a snapshot that covers a batch that
  * the database has lost, and the batch would never be replayed from the log.
@@ -277,8 +281,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   public void flush() {
     requireWorking();
     replica.flush();
-    // Check again, because the flush does not include a batch that this run has rejected in the
-    // meantime.
+    // Check again, because this run may have failed during the flush. Its queued batches are then
+    // not stored, so the flush must not report success.
     requireWorking();
   }
 

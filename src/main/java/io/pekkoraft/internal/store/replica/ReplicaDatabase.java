@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * One open database of a replica. The database contains the replica's key-value data, its {@link
  * RetainedBatches}, and its <em>record</em> ({@link StoredReplica}), which identifies the last
- * stored batch.
+ * stored batch. A batch is a numbered, atomic set of puts and deletes from the Raft log.
  *
  * <p>The storage engine runs without a write-ahead log, because the Raft log already serves that
  * purpose. A crash therefore loses some of the latest writes, and any write may turn out to be the
@@ -46,7 +46,10 @@ final class ReplicaDatabase implements AutoCloseable {
 
   private boolean hasLargeRelease;
 
-  /** A batch to store, together with the id of its group and the group's fence after the batch. */
+  /**
+   * A batch to store, together with the id of its group and the group's {@link Fence} (its Raft
+   * state) after the batch.
+   */
   record Batch(GroupId group, Fence fence, Mutations mutations) {}
 
   ReplicaDatabase(StoreFiles files, Path directory, SystemClock clock) {
@@ -132,8 +135,9 @@ final class ReplicaDatabase implements AutoCloseable {
   }
 
   /**
-   * Records that an erasure has completed. Afterwards, the {@link ErasureMark} covers only the
-   * deletions that were made since {@link #beginErasure}.
+   * Records that an erasure (a rewrite of the files without the deleted data) has completed.
+   * Afterwards, the {@link ErasureMark} covers only the deletions that were made since {@link
+   * #beginErasure}.
    */
   void endErasure() {
     erasureMark.endErasure();

@@ -28,7 +28,8 @@ public final class ReplicaErasure {
   /**
    * Returns true if the {@link RetainedBatches} still contain a write from before this erasure
    * started. Such a write may also contain the deleted data. Discarding the write would leave a gap
-   * in the archive, so the erasure waits until the write is no longer retained.
+   * in the archive (the continuous backup), so the erasure waits until the write is no longer
+   * retained.
    */
   public boolean hasRetainedWrites() {
     return liveDatabase.inspect(this::hasRetainedWrites).orElse(false);
@@ -51,8 +52,9 @@ public final class ReplicaErasure {
 
   /**
    * Rewrites all files of the database, and returns a condition that becomes true when the old
-   * files have been deleted from the database's directory. Existing checkpoints still contain the
-   * old files. This method blocks for a long time.
+   * files have been deleted from the database's directory. Existing {@link Checkpoint}s, which are
+   * hard-linked copies of the database, still contain the old files. This method blocks for a long
+   * time.
    */
   public BooleanSupplier rewrite() {
     var areGone = liveDatabase.inspect(StorageEngine::rewrite).orElse(() -> true);

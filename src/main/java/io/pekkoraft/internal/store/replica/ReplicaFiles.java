@@ -33,8 +33,9 @@ public final class ReplicaFiles {
   }
 
   /**
-   * Returns the approximate disk space, in bytes, that the replica's key-value data uses. Retained
-   * batches are not included.
+   * Returns the approximate disk space, in bytes, that the replica's key-value data uses. The
+   * {@link RetainedBatches}, which are recent writes that are kept for backups and copies, are not
+   * included.
    */
   public long diskBytes() {
     return inspect(engine -> engine.estimateSize(DATA)).orElse(0L);

@@ -14,8 +14,9 @@ import java.util.Optional;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * The Pekko serializer for the {@link ReplicaCommand}s of an event group and for their response,
- * the {@link Fence}. The commands are stored in this form in the group's Raft log.
+ * The Pekko serializer for the {@link ReplicaCommand}s of an event group (a Raft group that stores
+ * a share of the entities) and for their response, the {@link Fence}. The commands are stored in
+ * this form in the group's Raft log.
  */
 public final class ReplicaSerializer extends ManifestSerializer {
   /**
@@ -78,7 +79,9 @@ public final class ReplicaSerializer extends ManifestSerializer {
 
   /**
    * Returns the batch that a Raft log entry contains, or empty for any other kind of entry. The
-   * batch is what a writer proposed, and the group's {@link Fence} may have rejected it.
+   * batch contains the puts and deletes that the group's writer (an actor on the leader's node)
+   * proposed. The group's {@link Fence} may have rejected the batch, for example because that
+   * writer had been replaced.
    */
   public static Optional<Batch> batchIn(LogEntry entry) {
     var payload = entry.payload();

@@ -7,9 +7,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Provides read access to the data of one replica of an event group on this node. The data is a
- * sorted map of bytes, which changes in numbered batches. An instance is thread-safe, and remains
- * valid across restarts of the replica's Raft peer.
+ * Provides read access to the data of one replica of an event group (a Raft group that stores a
+ * share of the entities) on this node. The data is a sorted map of bytes, which changes in numbered
+ * batches. An instance is thread-safe, and remains valid across restarts of the replica's Raft
+ * peer.
  */
 public interface ReplicaStore {
   /**
@@ -41,9 +42,10 @@ public interface ReplicaStore {
   CompletableFuture<Long> whenStored(long batch);
 
   /**
-   * Returns the reason why the group's writer must reject all writes except deletions, or empty if
-   * writes are allowed. Writes are rejected when the disk of this replica, or of a voter that a
-   * quorum needs, is nearly full. This method does not block.
+   * Returns the reason why the group's writer (the actor that serves requests on the leader's node)
+   * must reject all writes except deletions, or empty if writes are allowed. Writes are rejected
+   * when the disk of this replica, or of a voter that a quorum needs, is nearly full. This method
+   * does not block.
    */
   Optional<String> writeRefusal();
 

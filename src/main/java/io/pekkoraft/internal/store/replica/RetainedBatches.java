@@ -11,13 +11,14 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * Stores the recent batches of a replica for readers that need each individual change.
+ * Stores the recent batches of a replica for readers that need each individual change. A batch is a
+ * numbered, atomic set of puts and deletes.
  *
  * <p>The replica's data reflects only the latest state, and the Raft log is compacted frequently.
  * However, the archive (the continuous backup) needs every change, and the receiver of a {@link
- * Checkpoint} needs the changes after the checkpoint in order to catch up. A batch is therefore
- * also stored here, in the same atomic write as its data, and is kept until no reader needs it.
- * {@link BatchRetention} decides which batches are needed.
+ * Checkpoint} (a copy of the database's files) needs the changes after the checkpoint in order to
+ * catch up. A batch is therefore also stored here, in the same atomic write as its data, and is
+ * kept until no reader needs it. {@link BatchRetention} decides which batches are needed.
  *
  * <p>For example, suppose that the archive ends with batch 900, a checkpoint was created at batch
  * 880, and the replica is at batch 930. Batches 881 to 930 are then retained. When the checkpoint
@@ -111,7 +112,8 @@ public final class RetainedBatches {
   /**
    * Retains a batch by adding it to the atomic write {@code changes}.
    *
-   * @param fence the group's fence after the batch, which provides the batch's number and digest
+   * @param fence the group's {@link Fence} (its Raft state) after the batch, which provides the
+   *     batch's number and digest
    */
   void add(Fence fence, Mutations batch, StorageEngine.Changes changes) {
     var value = ByteBuffer.allocate(HEADER_BYTES + batch.size());
@@ -142,8 +144,9 @@ public final class RetainedBatches {
   }
 
   /**
-   * Returns true if a retained batch up to and including {@code batch} contains a write marker, and
-   * may therefore contain a payload.
+   * Returns true if a retained batch up to and including {@code batch} contains a write marker,
+   * which marks the end of one write. Such a batch may contain the payload of an event or other
+   * application data.
    */
   static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var writeMarkers = new ArrayList<Mutations.WriteMarker>();

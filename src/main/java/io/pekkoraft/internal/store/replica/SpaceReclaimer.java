@@ -37,9 +37,10 @@ final class SpaceReclaimer {
   }
 
   /**
-   * Deletes the checkpoints and retained batches that are no longer needed, and compacts the
-   * replicas that have deleted data. The compactions are skipped during the pause after a previous
-   * compaction, unless the disk is nearly full. This method is called periodically.
+   * Deletes the {@link Checkpoint}s and {@link RetainedBatches} (data that is kept for backups and
+   * for copies to other nodes) that are no longer needed, and compacts the replicas that have
+   * deleted data. The compactions are skipped during the pause after a previous compaction, unless
+   * the disk is nearly full. This method is called periodically.
    */
   void reclaim(Collection<Replica> replicas) {
     forEach(replicas, Replica::deleteUnneeded);

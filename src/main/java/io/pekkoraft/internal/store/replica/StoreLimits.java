@@ -6,7 +6,12 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Computes the memory and disk space limits of each replica on a node. The node's limits for queued
  * batches and for batches that are retained for the archive are divided evenly among the replicas
- * that run on the node. This class is thread-safe.
+ * that run on the node.
+ *
+ * <p>A batch is an atomic set of puts and deletes, and is queued until it has been written to the
+ * replica's database. A replica also retains batches until the archive (the continuous backup) has
+ * stored them, and while the receiver of a {@link Checkpoint} (a copy of the database's files)
+ * needs them to catch up. This class is thread-safe.
  */
 final class StoreLimits {
   /**

@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * data belongs. The record is stored in the replica's database and is written atomically with the
  * data, so it is also part of every {@link Checkpoint}.
  *
- * @param fence the group's fence after the last stored batch
+ * @param fence the group's {@link Fence} (its Raft state) after the last stored batch of puts and
+ *     deletes
  * @param isCopy true if the data was copied from another replica, and the scrub (the background
  *     check for corrupt data) has not confirmed it yet
  * @param erasureMark the time of the oldest deletion whose data may still be in the files, or empty

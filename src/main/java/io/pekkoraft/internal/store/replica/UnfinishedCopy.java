@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The files of another replica's {@link Checkpoint} that this node has received so far. Once all
- * files have arrived, {@link Replica#switchToCopy} turns them into the replica's database.
+ * The files of another replica's {@link Checkpoint} that this node has received so far. A
+ * checkpoint consists of the files of a replica's database at one point in time. Once all files
+ * have arrived, {@link Replica#switchToCopy} turns them into the replica's database.
  *
  * <p>A file name alone does not prove that a file is the right one: two replicas can have files
  * with the same name but different content, and a crash can leave a partial file. A file therefore

@@ -83,7 +83,8 @@ final class RocksEngine implements StorageEngine {
     this.files = new RocksFiles(directory, isWritable);
     this.options = disk.newOptions(isWritable);
     try {
-      // Before RocksDB opens: with a damaged MANIFEST it would delete tables that are sound.
+      // Check the files before RocksDB opens the database, because with a corrupt MANIFEST, RocksDB
+      // would delete intact table files.
       files.checkBeforeOpening();
       this.db =
           isWritable
@@ -230,9 +231,10 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(KeySpace space) {
-    // For retained batches, force a rewrite of the last level too. Deleted batches can remain there
-    // if a read handle needed them during an earlier compaction. Newer keys never overlap them, so
-    // an ordinary compaction would not rewrite those files.
+    // For the key space of retained batches (recent writes that are kept for backups and copies),
+    // force a rewrite of the last level too. Deleted batches can remain there if a read handle
+    // needed them during an earlier compaction. Newer keys never overlap them, so an ordinary
+    // compaction would not rewrite those files.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }

@@ -19,7 +19,8 @@ import java.util.List;
  *
  * @param inline the payload. If the payload is stored in pieces, this has only the serializer id
  *     and the manifest
- * @param slice the slice in the keys of the pieces
+ * @param slice the slice (one of Pekko's 1024 partitions of the persistence ids) that is part of
+ *     the keys of the pieces
  * @param number the number that identifies this blob in the keys of its pieces
  * @param pieces the number of pieces, or 0 for an inline payload
  */

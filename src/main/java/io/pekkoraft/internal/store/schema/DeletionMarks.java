@@ -27,18 +27,18 @@ import java.util.function.Predicate;
  * Builds and reads <em>deletion marks</em>, which let a projection detect that events were removed
  * before it processed them (a <em>gap</em>).
  *
- * <p>When a sweep removes the keys of deleted events, it records the highest removed offset for
- * each slice and {@link FeedTopic}, such as a tag or an entity type. For example, if the mark for a
- * tag has offset 80, a projection that has processed that tag only up to offset 50 has a gap. A
- * mark contains only the hash of its topic, because a tag may identify a person. An instance of
- * this class collects the marks for the events of one persistence id, and the static methods access
- * the stored marks.
+ * <p>A deletion first only hides events, and a <em>sweep</em> removes their keys, often later in
+ * the background. The sweep records the highest removed offset for each slice and {@link
+ * FeedTopic}, such as a tag or an entity type. For example, if the mark for a tag has offset 80, a
+ * projection that has processed that tag only up to offset 50 has a gap. A mark contains only the
+ * hash of its topic, because a tag may identify a person. An instance of this class collects the
+ * marks for the events of one persistence id, and the static methods access the stored marks.
  *
  * <p>Each mark is stored under two keys. Readers use {@link Keys#sweptEvent}, which is ordered by
- * topic and offset, so that a single seek can check a page of a feed for gaps. The other key,
- * {@link Keys#deletionMark}, lets the next sweep in the slice find and replace the mark. If two ids
- * of a slice are swept at the same time, an extra key of the first kind is left over. That is
- * harmless, because the key still describes an event that was removed.
+ * topic and offset, so that a single seek can check a page of a feed (the entries that one query
+ * reads) for gaps. The other key, {@link Keys#deletionMark}, lets the next sweep in the slice find
+ * and replace the mark. If two ids of a slice are swept at the same time, an extra key of the first
+ * kind is left over. That is harmless, because the key still describes an event that was removed.
  *
  * <p>Events that were deleted by an {@link EntityRemoval} are recorded in {@link RemovalMarks}
  * instead. {@link #hasGap} and {@link #find} check both kinds of marks.

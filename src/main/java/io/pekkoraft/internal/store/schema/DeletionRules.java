@@ -119,7 +119,8 @@ final class DeletionRules {
     var snapshots = request.snapshots();
     if (RepairFence.isOutdated(request, handle)) {
       // The request is older than the entity's last repair. Accept it only if it looks like a retry
-      // whose first attempt has deleted the snapshots and thereby raised the repair fence.
+      // whose first attempt has deleted the snapshots and thereby raised the repair fence (the
+      // stored offset of the last repair, see RepairFence).
       requireUnchanged(
           snapshots.isPresent() && !SnapshotRules.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
@@ -322,8 +323,9 @@ final class DeletionRules {
    * replace or delete the key of the durable state itself.
    */
   private void erase(Optional<DurableStateRules.Stored> state, boolean isRemoval) {
-    // Offer these keys first, because only the first record is certain to be accepted into the
-    // batch, and no later sweep would find them.
+    // Offer the id's index entry and the state's dependent keys first. No later sweep would find
+    // these keys, so this batch must delete them, and only the first record offered is certain to
+    // be accepted.
     garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(SnapshotRules.newestSequenceNr(keys, handle));
     if (isRemoval) {

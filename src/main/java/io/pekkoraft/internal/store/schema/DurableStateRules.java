@@ -89,9 +89,9 @@ final class DurableStateRules {
   }
 
   /**
-   * Returns the stored state or its tombstone, or empty if the head record has revision 0, as for
-   * an id that has never had a state. Throws a {@link MissingData} error if the revision named by
-   * the head record is not stored.
+   * Returns the stored state or its tombstone, or empty if the id's head record (which holds its
+   * sequence numbers and revision) has revision 0, as for an id that has never had a state. Throws
+   * a {@link MissingData} error if the revision named by the head record is not stored.
    */
   static Optional<Stored> read(String persistenceId, EntityHead head, ReadHandle handle) {
     var stored = find(persistenceId, head, handle);

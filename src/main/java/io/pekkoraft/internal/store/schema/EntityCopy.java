@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An in-memory copy of the data of one entity, extracted from the data of its event group. It is
- * used to read an entity from the backup archive as of an earlier time, for example to restore an
- * entity that was deleted by mistake.
+ * An in-memory copy of the data of one entity, extracted from the data of its event group (the Raft
+ * group that stores the entity). It is used to read an entity from the backup archive as of an
+ * earlier time, for example to restore an entity that was deleted by mistake.
  *
  * <p>The caller fills the copy from a single thread, with {@link #addFrom} or {@link #add}. After
  * that, any thread may read it. The keys of the pieces of large payloads do not contain a

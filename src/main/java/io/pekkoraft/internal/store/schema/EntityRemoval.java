@@ -12,12 +12,13 @@ import java.util.Optional;
  * delete-entity} or {@code erase}. The record is stored until the background sweep has removed the
  * keys of all the entity's events.
  *
- * <p>A projection that starts after a removal must not receive any of the entity's events. Suppose
- * that events 1 to 3 of a customer have been swept, while events 4 and 5 are still retained for a
- * slow projection. A new projection would then build its rows from the last two events alone.
- * {@link FeedScan} therefore hides the events from every projection that started at or after the
- * offset {@link #at}, and {@link RemovalMarks} reports the swept events as missing only to the
- * other projections.
+ * <p>The keys of deleted events are not swept at once if a projection has yet to process the
+ * events. However, a projection that starts after a removal must not receive any of the entity's
+ * events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5 are still
+ * retained for a slow projection. A new projection would then build its rows from the last two
+ * events alone. {@link FeedScan} therefore hides the events from every projection that started at
+ * or after the offset {@link #at}, and {@link RemovalMarks} reports the swept events as missing
+ * only to the other projections.
  *
  * @param after the events up to this sequence number had already been deleted before the removal,
  *     for example by retention. They are recorded in ordinary {@link DeletionMarks}
@@ -27,7 +28,8 @@ import java.util.Optional;
 record EntityRemoval(long after, long tombstone, long at) {
   /**
    * The value of {@link #at} for a removal that is still being decided. The offset is assigned only
-   * when the group's writer applies the decision.
+   * when the group's writer (the actor on the leader's node that proposes the group's writes)
+   * applies the decision.
    */
   static final long UNWRITTEN = 0;
 

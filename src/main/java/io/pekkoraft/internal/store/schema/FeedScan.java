@@ -20,10 +20,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Reads one page of a feed from an event group, to answer a {@link Fetch}. A <em>feed</em> is the
- * ordered sequence of entries that one query reads, such as all events with one tag. The scan first
- * collects references from a range of the feed's index, and then loads the records that they refer
- * to.
+ * Reads one page of a feed from an event group (a Raft group that stores a share of the event
+ * store's entities), to answer a {@link Fetch}. A <em>feed</em> is the ordered sequence of entries
+ * that one query reads, such as all events with one tag. The scan first collects references from a
+ * range of the feed's index, and then loads the records that they refer to.
  *
  * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
  * after that offset. Every limit in this class therefore shortens the page by lowering {@code
@@ -118,8 +118,9 @@ final class FeedScan {
         references.values().stream()
             .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
             .toList());
-    // Check for a gap with the same read handle that provided the entries, so that no sweep can
-    // remove events between the two reads.
+    // Check for a gap (events that were removed before a projection read them) with the same read
+    // handle that provided the entries, so that the background removal of deleted events cannot run
+    // between the two reads.
     var needed = new NeededEvents(request.feed(), request.after(), 0, request.removedTo());
     var hasGap = request.isForProjection() && DeletionMarks.hasGap(needed, handle);
     return new FeedPage(entries, readTo, end, nextBytes, hasGap);
@@ -255,8 +256,9 @@ final class FeedScan {
 
   private boolean isOfIgnoredEntity(Reference reference) {
     if (reference.offset() > request.removedTo()) {
-      // A removal has a higher offset than its entity's events, so no ignored removal can cover
-      // this event.
+      // The reader ignores only the entities that were removed up to the offset removedTo. A
+      // removal has a higher offset than its entity's events, so an event above removedTo cannot
+      // belong to such an entity.
       return false;
     }
     var ofId =

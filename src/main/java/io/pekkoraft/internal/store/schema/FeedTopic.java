@@ -19,8 +19,8 @@ import java.util.function.Consumer;
  */
 public record FeedTopic(Kind kind, String name) {
   /**
-   * The topic hash of a deletion mark that applies to all tags. It is used if a deleted event has
-   * too many tags or its tags are unknown.
+   * The topic hash of a deletion mark (a record that a feed has lost events) that applies to all
+   * tags. It is used if a deleted event has too many tags or its tags are unknown.
    */
   public static final int ANY_TAG = 0;
 

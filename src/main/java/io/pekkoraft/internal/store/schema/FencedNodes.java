@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The set of evicted nodes whose requests an event group rejects. Immutable.
+ * The set of evicted nodes whose requests an event group rejects. Immutable. An event group is a
+ * Raft group that stores a share of the event store's entities.
  *
- * <p>A node that the cluster has evicted may still be running, while its entities have been
- * restarted on other nodes. Rejecting its requests prevents the old actors from writing. The whole
- * set is stored under one key in the group's data.
+ * <p>A node that has been evicted (forced to leave the cluster) may still be running, while its
+ * entities have been restarted on other nodes. Rejecting its requests prevents the old actors from
+ * writing. The whole set is stored under one key in the group's data.
  *
  * <p>Each run of a node is identified by its uid. Uids are random and are not reused, so the set
  * remains valid when a restore or a recovery renumbers the evictions.

@@ -23,13 +23,15 @@ import java.util.function.ObjLongConsumer;
 
 /**
  * Reads the logical content of an event group record by record, for an export. Entities are visited
- * in the order of their slices.
+ * in the order of their slices. An event group is a Raft group that stores a share of the event
+ * store's entities.
  *
  * <p>Like any other reader, this class omits the keys of unfinished writes, and deleted data whose
  * keys the background sweep has not removed yet. It throws a {@link MissingData} error if data that
  * should exist is missing. It also provides the {@linkplain DeletionMarks deletion marks} and
  * {@linkplain OffsetGaps offset gaps}, which a store that imports the export needs so that queries
- * and projections can resume correctly.
+ * and projections can resume correctly. A deletion mark records the highest offset of the removed
+ * events for a <em>topic</em>, such as a tag or an entity type.
  */
 public record GroupContent(ReadHandle handle) {
   /**

@@ -16,14 +16,15 @@ import java.util.stream.IntStream;
 
 /**
  * The deletions of one persistence id whose events still have keys, the oldest first. Deleted
- * events keep their keys ("are held") until they are swept, which is delayed while a projection has
- * not processed them, but only until the deletion expires (see {@link DeletionHolds}).
+ * events keep their keys ("are held") until they are <em>swept</em>, which means that the keys are
+ * removed. The sweep is delayed while a projection has not processed them, but only until the
+ * deletion expires (see {@link DeletionHolds}).
  *
- * <p>Each deletion is recorded with its own offset, which determines when it expires. A single
- * offset for the id would not work for an entity that deletes events regularly while a projection
- * is always slightly behind. The id would always have some retained events, so it would keep the
- * offset of its first deletion. When that deletion expired, the projection would lose events that
- * had only just been deleted.
+ * <p>Each deletion is recorded with its own offset (its position in the order of all writes), which
+ * determines when it expires. A single offset for the id would not work for an entity that deletes
+ * events regularly while a projection is always slightly behind. The id would always have some
+ * retained events, so it would keep the offset of its first deletion. When that deletion expired,
+ * the projection would lose events that had only just been deleted.
  */
 public record HeldEvents(List<Step> steps) {
   static final HeldEvents NONE = new HeldEvents(List.of());

@@ -18,10 +18,12 @@ import org.apache.pekko.Done;
  * event store, so that queries and projections can resume from their old offsets.
  *
  * <p>Without further information, the imported offsets would be rejected, because they lie in the
- * {@linkplain OffsetGaps offset gap} before this store's first write. They also have no {@link
- * TimeMark}s with which to convert them into times. Each slice therefore records the last offset of
- * its imported history, and the gaps within that history. Up to that offset, a query may resume
- * from any offset outside these gaps, and a query by time uses the timestamps of the entries.
+ * {@linkplain OffsetGaps offset gap} before this store's first write. An offset gap is a range of
+ * offsets that is not part of the store's history, and from which no query may resume. The imported
+ * offsets also have no {@link TimeMark}s with which to convert them into times. Each slice
+ * therefore records the last offset of its imported history, and the gaps within that history. Up
+ * to that offset, a query may resume from any offset outside these gaps, and a query by time uses
+ * the timestamps of the entries.
  */
 final class HistoryImport {
   private HistoryImport() {}

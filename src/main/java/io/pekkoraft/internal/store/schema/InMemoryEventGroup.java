@@ -9,9 +9,10 @@ import java.util.function.LongSupplier;
 
 /**
  * An event group that executes requests synchronously on a sorted map in memory, without Raft or
- * RocksDB. It applies the same {@link RequestRules} as a real group, and performs follow-up work,
- * such as removing the keys of deleted data, immediately. It is used for in-memory views and in
- * tests. Not thread-safe.
+ * RocksDB. A real event group is a Raft group that stores a share of the event store's entities.
+ * This class applies the same {@link RequestRules} as a real group, and performs follow-up work,
+ * such as removing the keys of deleted data, immediately. It is used for in-memory views (read
+ * models that projections fill) and in tests. Not thread-safe.
  */
 public final class InMemoryEventGroup extends InMemoryHandle {
   private final ProjectionDecider projections;

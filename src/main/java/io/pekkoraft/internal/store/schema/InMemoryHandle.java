@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /**
- * A {@link ReadHandle} that keeps the keys and values of an event group in a sorted map in memory.
- * Unlike a handle on a real replica, it is not a snapshot: it reflects each {@link #write}
- * immediately. Not thread-safe.
+ * A {@link ReadHandle} that keeps the keys and values of an event group (a Raft group that stores a
+ * share of the event store's entities) in a sorted map in memory. Unlike a handle on a real
+ * replica, it is not a snapshot: it reflects each {@link #write} immediately. Not thread-safe.
  */
 public class InMemoryHandle implements ReadHandle {
   private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);

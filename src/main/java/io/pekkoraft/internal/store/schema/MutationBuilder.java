@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the mutations (puts and deletes) of one request, and assigns offsets to the request's
- * writes. The group's writer, which is the actor that proposes writes to Raft, creates a builder
- * for each request and passes it to the {@link RequestDecision}.
+ * writes. An offset is the position of a write in the order of all writes to the event store. The
+ * group's writer, which is the actor that proposes writes to Raft, creates a builder for each
+ * request and passes it to the {@link RequestDecision}.
  *
  * <p>The mutations of one request are called a <em>change</em>. A change may be larger than a Raft
  * command, so {@link #finish} divides it into <em>steps</em>, each of which is written atomically.
@@ -71,8 +72,9 @@ public final class MutationBuilder {
      */
     REPEAT_AND_SWEEP,
     /**
-     * The writer executes the request again after a {@link Sweep} of the view that the request
-     * reads. This applies only to reads, which commit nothing.
+     * The writer executes the request again after a {@link Sweep} of the view (the read model of a
+     * projection) that the request reads. That sweep finishes a large change of the view that has
+     * been applied only in part. This applies only to reads, which commit nothing.
      */
     WAIT;
 

@@ -11,8 +11,8 @@ import java.util.function.BiPredicate;
 /**
  * A {@link ReadHandle} that shows the data of another handle as if some additional changes had been
  * applied. The changes are kept in memory and are never stored. For example, an export uses this
- * class to read a view as it will be once an unfinished large change has been applied. Not
- * thread-safe.
+ * class to read a view (the read model that a projection fills) as it will be once an unfinished
+ * large change has been applied. Not thread-safe.
  */
 public final class OverlayHandle implements ReadHandle {
   private final ReadHandle stored;

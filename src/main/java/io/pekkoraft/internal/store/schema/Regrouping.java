@@ -14,7 +14,8 @@ import java.util.TreeMap;
 /**
  * Redistributes the keys of an event store over a different number of event groups, as {@code
  * backup restore --groups} does. Each key moves to the new group that owns the key's slice. Offsets
- * do not change, so queries and projections can continue where they were.
+ * do not change, so queries and projections can continue where they were. An event group is a Raft
+ * group that stores a share of the event store's entities.
  *
  * <p>A few keys describe a whole group, such as its last offset. These keys are <em>set aside</em>:
  * they are copied, under a special prefix, to each new group that shares a slice with their old
@@ -85,8 +86,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
           }
         });
     // Copy the first write marker, which records the time of a write, into each non-empty part. A
-    // new group counts the deadline for erasing deleted data from this time, which is not later
-    // than any of the deletions.
+    // new group must erase the bytes of deleted data from its files within a deadline, which it
+    // counts from this time. The first write is not later than any of the deletions, so the
+    // deadline is never extended.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(

@@ -20,9 +20,11 @@ import java.util.function.Predicate;
 /**
  * Writes and reads <em>removal marks</em>, which let a projection detect that it has missed events
  * of a removed entity (a <em>gap</em>). For each {@link EntityRemoval} and each {@link FeedTopic},
- * a mark records the offset of the last event whose keys have been removed by a sweep. A projection
- * has a gap if it started before the removal and has not processed that event. A projection that
- * started after the removal ignores the entity.
+ * a mark records the offset of the last event whose keys have been removed. A removal is the
+ * deletion of a whole entity, a topic is what a query selects, such as a tag, and a <em>sweep</em>
+ * is the operation that drops the keys of deleted events. A projection has a gap if it started
+ * before the removal and has not processed that event. A projection that started after the removal
+ * ignores the entity.
  *
  * <p>Unlike {@link DeletionMarks}, these marks are not merged within a slice. A merged mark could
  * combine a late event of an old removal with the offset of a new removal, and so report a gap that

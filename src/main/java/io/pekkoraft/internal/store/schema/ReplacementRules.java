@@ -66,8 +66,8 @@ final class ReplacementRules {
   private static void replace(
       Keys keys, EventRules.Stored old, Payload payload, MutationBuilder change) {
     var key = keys.event(old.event().sequenceNr());
-    // Delete the key before overwriting it, because only a deletion causes the old bytes to be
-    // erased from disk.
+    // Delete the key before overwriting it, because the store schedules the erasure of old bytes
+    // from its files only for deleted keys, not for overwritten keys.
     change.delete(key);
     old.blob().ifPresent(blob -> blob.pieceKeys().forEach(change::delete));
     var event = old.event().withPayload(payload);

@@ -29,8 +29,9 @@ import java.util.function.LongConsumer;
 
 /**
  * The entry point to the rules that determine the result of each request to an event group, and the
- * mutations that the request causes. The caller must ensure that no other request for the same
- * persistence id is in progress.
+ * mutations that the request causes. An event group is a Raft group that stores a share of the
+ * event store's entities. The caller must ensure that no other request for the same persistence id
+ * is in progress.
  *
  * <p>A request is processed in two phases, so that the group's <em>writer</em> (the actor that
  * proposes all writes to Raft) never waits for the disk. The first phase runs on a reader thread.
@@ -227,7 +228,8 @@ public final class RequestRules {
           return withoutHead(projections.sweep(projection.get(), handle));
         }
         // Reject all other entity requests for a projection's id. A deletion would remove the mark
-        // for the projection's pending sweep, so the keys of cleared rows would never be removed.
+        // for the projection's pending sweep (the background removal of deleted keys), so the keys
+        // of cleared rows would never be removed.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
       var head = EntityHead.require(handle, id);

@@ -62,8 +62,8 @@ final class SnapshotRules {
     var replaced = handle.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys());
     return change -> {
       if (replaced.isPresent()) {
-        // Delete the key before overwriting it, because only a deletion causes the old bytes to be
-        // erased from disk.
+        // Delete the key before overwriting it, because the store schedules the erasure of old
+        // bytes from its files only for deleted keys, not for overwritten keys.
         change.delete(key);
         replaced.get().forEach(change::delete);
       }
@@ -143,8 +143,8 @@ final class SnapshotRules {
 
   /**
    * Decides the deletion of the selected snapshots. Unlike deleted events, these snapshots are not
-   * hidden by the id's head record. The request is therefore repeated until all their keys have
-   * been deleted, and only then is the reply sent.
+   * hidden by the id's head record ({@link EntityHead}). The request is therefore repeated until
+   * all their keys have been deleted, and only then is the reply sent.
    */
   static RequestDecision<Done> delete(DeleteSnapshots request, ReadHandle handle) {
     var garbage = new KeysToDelete();

@@ -18,14 +18,16 @@ import java.util.function.Supplier;
  * {@link MutationBuilder}).
  *
  * <p>This class collects the <em>staged</em> keys, which no reader can see before the last step.
- * These are events above the highest sequence number in the id's head record, the index entries of
- * such events, and the pieces of {@link Blob}s. For example, a large append writes its events in
- * several steps, and the last step makes them visible by updating the head record.
+ * These are events above the highest sequence number in the id's head record ({@link EntityHead}),
+ * the index entries of such events, and the pieces of {@link Blob}s. For example, a large append
+ * writes its events in several steps, and the last step makes them visible by updating the head
+ * record.
  *
  * <p>If a change needs several steps, the first step writes a <em>staging mark</em> for the id, and
  * the last step deletes the mark. The group's data is therefore valid after every step. If the
- * leader changes before the last step, the group's next writer finds the mark and deletes the
- * leftover keys with {@link #cleanup}.
+ * leader changes before the last step, the group's next writer (the actor that proposes the group's
+ * writes on the new leader's node) finds the mark and deletes the leftover keys with {@link
+ * #cleanup}.
  */
 public final class StagedKeys {
   private final Keys keys;

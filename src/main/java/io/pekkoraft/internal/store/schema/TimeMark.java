@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /**
  * Records how to convert a range of an event group's offsets into times, for queries such as "all
- * events since 10:00".
+ * events since 10:00". An event group is a Raft group that stores a share of the event store's
+ * entities. An offset is the position of a write in the order of all writes to the event store.
  *
  * <p>Each offset contains a time in microseconds. After a clock fault, however, that time may be
  * far ahead of the actual time of the write, because offsets must never decrease (see {@code
@@ -58,9 +59,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-    // If the bias is close to a whole number of steps, the offsets advance with the time and the
-    // bias stays constant. Otherwise the offsets are waiting for the time to catch up, and the bias
-    // shrinks meanwhile.
+    // HybridClock keeps the offsets ahead of the time by a multiple of BIAS_STEP_MICROS. If the
+    // bias is close to such a multiple, the offsets advance with the time and the bias stays
+    // constant. Otherwise the offsets are waiting for the time to catch up, and the bias shrinks
+    // meanwhile.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
     // Add margins, so that a new mark also fits the following writes.
     var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
@@ -147,8 +149,9 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
    * reuse the offsets of writes that the restore has discarded.
    *
    * @param micros the time in microseconds since 1970
-   * @return the bound, or 0 if the bias is too small to last, because the time itself is then a
-   *     sufficient bound
+   * @return the bound, or 0 if the bias is below {@link Offsets#BIAS_STEP_MICROS}. Such a small
+   *     bias disappears as the time catches up with the offsets, so the time itself is a sufficient
+   *     bound
    */
   public long boundAt(long micros) {
     return bias < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + bias + PRECISION_MICROS);

@@ -14,7 +14,9 @@ import java.util.PriorityQueue;
 
 /**
  * Finds the ranges of offsets that an event group has assigned at or after a given time, for a
- * query that starts at that time.
+ * query that starts at that time. An event group is a Raft group that stores a share of the event
+ * store's entities. An offset is the position of a write in the order of all writes, and contains a
+ * time in microseconds.
  *
  * <p>The search uses the group's {@link TimeMark}s. Each mark covers a range of offsets, and
  * records the <em>bias</em> by which these offsets are ahead of the times of their writes. Normally
@@ -25,8 +27,9 @@ import java.util.PriorityQueue;
  * Such a mark is recognized because its times lie in the future, or before the times of the
  * preceding marks. Its writes are treated as if they had been made when the clock's next
  * <em>baseline</em> started (see {@link ClusterClock}), which is the latest time at which they can
- * have been made. When in doubt, a query therefore delivers an event that is too old rather than
- * omitting an event that is new enough.
+ * have been made. A baseline is the time that a majority of the nodes has confirmed, without any
+ * recent jump of their clocks. When in doubt, a query therefore delivers an event that is too old
+ * rather than omitting an event that is new enough.
  *
  * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at
  * 09:30 with correct clocks. A query from 09:20 receives all events of that half hour, and a query

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The stored state that a new writer of an event group takes over from the previous writers. The
+ * The stored state that a new writer of an event group takes over from the previous writers. An
+ * event group is a Raft group that stores a share of the event store's entities. Its
  * <em>writer</em> is the actor on the leader's node that validates requests and proposes batches of
- * writes. It reads this state when it starts, so that it can continue the sequence of offsets and
- * complete any unfinished work. The static methods read and write some of the underlying keys.
+ * writes. The writer reads this state when it starts, so that it can continue the sequence of
+ * offsets and complete any unfinished work. The static methods read and write some of the
+ * underlying keys.
  *
  * @param formatVersion the newest format version that any writer has used, or 0 in an empty group
  * @param lastOffset the highest offset that the group has stored
@@ -28,7 +30,7 @@ import java.util.Optional;
  * @param holdsEvents whether any id has deleted events that still have keys (see {@link
  *     HeldEvents})
  * @param fenced the evicted nodes whose requests the group rejects
- * @param timeMark the open time mark, if there is one
+ * @param timeMark the newest record of how the group's offsets map to times, if there is one
  */
 public record WriterHandover(
     int formatVersion,

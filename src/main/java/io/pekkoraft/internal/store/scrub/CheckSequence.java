@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a set of {@link ScrubCheck}s one after another, each check once and in random order. {@link
- * ScrubJob} advances the sequence step by step.
+ * ScrubJob} advances the sequence step by step. The checks make up the scrub, which is the
+ * background verification of a node's stored data.
  *
  * <p>A check <em>has a result</em> if it has verified its data successfully. A check without a
  * result, for example because it has failed or other nodes are down, must be repeated in a later

@@ -12,14 +12,16 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * The scrub check that compares the data of one local replica with the replicas on other nodes,
- * from a given key to the last key. The data is compared in <em>spans</em>, which are consecutive
- * ranges of keys of limited size (see {@link SpanComparison}).
+ * The check of the {@link Scrub} (the background verification of stored data) that compares the
+ * data of one local replica with the replicas on other nodes, from a given key to the last key. The
+ * data is compared in <em>spans</em>, which are consecutive ranges of keys of limited size (see
+ * {@link SpanComparison}).
  *
  * <p>Each span opens its own read handles (database snapshots), because the whole check can take
- * hours, and an open handle delays the erasure of deleted data from disk. Different spans are
- * therefore compared at different points in the group's history. The check still covers all data,
- * because a corrupt key stays corrupt until a write replaces that key on all replicas.
+ * hours, and an open handle keeps old data in the database's files, which delays the erasure of
+ * deleted data from disk. Different spans are therefore compared at different points in the group's
+ * history. The check still covers all data, because a corrupt key stays corrupt until a write
+ * replaces that key on all replicas.
  */
 final class KeyCheck implements ScrubCheck {
   private static final int ATTEMPTS = 3;

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Defines the checks that make up one pass of the {@link Scrub} on this node, and acts on their
- * results, for example by updating the {@link ScrubStatus}.
+ * results, for example by updating the {@link ScrubStatus}. A pass is one background verification
+ * of all the node's stored data.
  *
  * <p>Each check is identified by a name. The check {@code wal} verifies the node's write-ahead log,
  * and {@code snapshots} verifies its Raft snapshots. Each replica of the event store has two more
@@ -79,7 +80,8 @@ record NodeChecks(
 
   /**
    * Starts the comparison with this name only if its replica was copied from another node and has
-   * not been confirmed by a comparison since. Otherwise returns empty.
+   * not been confirmed by a comparison since. Otherwise returns empty. Such a copy needs
+   * confirmation because it would repeat any corruption of its source.
    */
   Optional<ScrubCheck> beginIfCopy(String name) {
     return find(members(), KEYS, name).filter(it -> it.stored().isCopy()).map(this::compareKeys);

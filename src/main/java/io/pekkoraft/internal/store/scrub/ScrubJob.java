@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The background job that runs the checks of the {@link Scrub} when they are due, and limits their
- * read rate.
+ * read rate. The scrub verifies the node's stored data in the background, and a <em>pass</em> is
+ * one run of all its checks.
  *
  * <p>The work is divided into {@link Task}s. Each task is either <em>resting</em> (waiting for its
  * next run) or running. The running tasks take turns step by step, so a scrub pass that lasts many

@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the progress of the {@link Scrub} and saves it in a file, so that a scrub pass can
- * continue after a restart. The position consists of the checks that the current pass has not
- * completed yet, and of the progress of the checks of each replica.
+ * continue after a restart. A pass is one background verification of all the node's stored data.
+ * The position consists of the checks that the current pass has not completed yet, and of the
+ * progress of the checks of each replica.
  *
  * <p>If the saved position is lost or outdated, the scrub merely reads some data again. Not
  * thread-safe; the methods may block.
@@ -135,7 +136,8 @@ final class ScrubPosition {
   /**
    * Saves the position to its file. The key at which a comparison continues may belong to data that
    * has since been deleted, so the file stores the last existing key before that key instead. The
-   * erasure of deleted data relies on this to remove deleted keys from the file.
+   * erasure, which removes the bytes of deleted data from the node's files, relies on this to
+   * remove deleted keys from this file too.
    */
   void save(Pass pass) {
     var existing = new TreeMap<String, KeyPlace>();

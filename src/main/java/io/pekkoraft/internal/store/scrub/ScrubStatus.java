@@ -86,9 +86,10 @@ public final class ScrubStatus implements Extension {
   }
 
   /**
-   * Returns the directories of the quarantined databases whose data differed from the majority of
-   * their group. The node keeps these directories until an operator, or the erasure of deleted
-   * data, releases them.
+   * Returns the directories of the quarantined databases (replica databases that were taken out of
+   * service) whose data differed from the majority of their group. The node keeps these directories
+   * until they are released, either by an operator or by an erasure, which removes the bytes of
+   * deleted data from the node's files.
    */
   public List<String> outvoted() {
     return outvoted;

@@ -293,9 +293,9 @@ final class CheckpointDownload {
     }
     on(Event.TURN_GRANTED);
     var leader = request.orElseThrow().leader();
-    // Reopen the earlier checkpoint only if its unfinished copy still exists. An erasure discards
-    // an unfinished copy that contains deleted data, and the checkpoint of that copy contains the
-    // same data.
+    // Reopen the earlier checkpoint only if its unfinished copy still exists. An erasure (the
+    // removal of deleted data from the node's files) discards an unfinished copy that contains
+    // deleted data, and the checkpoint of that copy contains the same data.
     var earlier = replica.unfinishedCopy();
     if (earlier.isEmpty()) {
       opening = openAt(leader, Optional.empty());
@@ -310,10 +310,10 @@ final class CheckpointDownload {
   }
 
   /**
-   * Returns the checkpoint opened at the former source, or opens a checkpoint at the leader if the
-   * former source is still failing when its timeout expires. The group may have no quorum until
-   * this download completes, so a pending request to the former source may exceed that timeout by
-   * only one retry interval.
+   * Returns the checkpoint reopened at the former source (the peer from which the unfinished copy
+   * came), or opens a checkpoint at the leader if the former source is still failing when its
+   * timeout expires. The group may have no quorum until this download completes, so a pending
+   * request to the former source may exceed that timeout by only one retry interval.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {

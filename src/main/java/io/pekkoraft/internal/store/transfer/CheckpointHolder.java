@@ -71,8 +71,9 @@ final class CheckpointHolder {
       return earlier.get();
     }
     var created = replica.createCheckpoint(request.purpose());
-    // Start with the short lease, because if the reply is lost, no reader will ever close the new
-    // checkpoint.
+    // Start with the short lease, even for a replica copy, whose later requests obtain a longer
+    // lease. If the reply is lost, no reader will ever close the new checkpoint, and only the
+    // expiry of the lease deletes it.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }

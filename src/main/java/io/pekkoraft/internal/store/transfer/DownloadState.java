@@ -16,7 +16,9 @@ import java.util.Set;
 
 /**
  * The states of a {@link CheckpointDownload}, which copies a replica from another node (the
- * source), and all transitions between these states.
+ * source), and all transitions between these states. The download fetches the files of a
+ * <em>checkpoint</em> (a consistent snapshot of the source's database files), and then the batches
+ * of writes that the source has applied since.
  *
  * <p>A download without failures passes through {@link #QUEUED}, {@link #OPENING}, {@link
  * #FETCHING}, {@link #CATCHING_UP} and {@link #STANDING_BY}. It can finish in any state, as soon as

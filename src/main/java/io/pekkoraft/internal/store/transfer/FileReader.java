@@ -6,9 +6,9 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a checkpoint file from another node sequentially, in pieces. Several requests are kept in
- * flight, so that the disks of both nodes and the network work at the same time. This class is not
- * thread-safe.
+ * Reads a checkpoint file from another node sequentially, in pieces. A checkpoint is a consistent
+ * snapshot of a replica's database files. Several requests are kept in flight, so that the disks of
+ * both nodes and the network work at the same time. This class is not thread-safe.
  */
 public final class FileReader {
   /**

@@ -161,9 +161,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Returns the key by which the downloads' requests for a next step are ranked. The lowest value
-   * wins. Waiting for a reply ranks before any delay other than zero. The downloads whose delays
-   * are thereby ignored still run, because the repeated requests of their peers wake this job.
+   * Returns the rank of the time at which a download wants its next step. This job can wait for
+   * only one delay or reply, so it chooses the one with the lowest rank, and then advances all
+   * downloads. Waiting for a reply ranks before any delay other than zero. The downloads whose
+   * delays are thereby ignored still run, because the repeated requests of their peers wake this
+   * job.
    */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);

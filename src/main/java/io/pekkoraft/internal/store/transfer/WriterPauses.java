@@ -19,10 +19,11 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Lets a backup briefly pause the writer of an event group on any node. The writer is the actor on
- * the leader's node that proposes all of the group's writes. By pausing the writers of all groups,
- * a backup finds an instant at which no group changes, and so gets a consistent state of the whole
- * event store. This class is thread-safe.
+ * Lets a backup briefly pause the writer of an event group on any node. An event group is a Raft
+ * group that stores a share of the event store's entities. Its writer is the actor on the leader's
+ * node that proposes all of the group's writes. By pausing the writers of all groups, a backup
+ * finds an instant at which no group changes, and so gets a consistent state of the whole event
+ * store. This class is thread-safe.
  */
 public final class WriterPauses {
   /**

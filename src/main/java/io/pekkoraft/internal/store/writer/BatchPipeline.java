@@ -47,7 +47,7 @@ final class BatchPipeline<W> {
 
   /**
    * The maximum size of the steps in one batch. It leaves room for the record of the group's last
-   * offset, which {@link #send} adds.
+   * offset (the position of its last write in the order of all writes), which {@link #send} adds.
    */
   private final int maxStepBytes;
 

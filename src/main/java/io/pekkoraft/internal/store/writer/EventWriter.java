@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The interface through which the rest of the node uses the {@link WriterActor} of one event group.
- * The writer executes the group's requests while a peer on this node is the group's Raft leader.
- * This class is thread-safe.
+ * An event group is a Raft group that stores a share of the event store's entities. The writer
+ * executes the group's requests while a peer on this node is the group's Raft leader. This class is
+ * thread-safe.
  */
 public final class EventWriter {
   private final ActorRef<WriterMessage> actor;

@@ -27,8 +27,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Holds the {@link EventWriter} of each event group on this node, and notifies each writer when a
- * local peer gains or loses the leadership of its group. A writer's actor is spawned on first use.
- * This class is thread-safe.
+ * local peer gains or loses the leadership of its group. An event group is a Raft group that stores
+ * a share of the event store's entities. Its writer executes the group's requests while a local
+ * peer is the leader. A writer's actor is spawned on first use. This class is thread-safe.
  */
 public final class EventWriters {
 

@@ -7,8 +7,9 @@ import java.util.Optional;
 
 /**
  * A least-recently-used cache of committed head records. A head record ({@link EntityHead}) holds
- * the sequence numbers of one persistence id. If the record is cached, the writer can validate most
- * appends without reading the store.
+ * the sequence numbers of one persistence id. If the record is cached, the writer (the actor that
+ * executes a group's requests on the leader's node) can validate most appends without reading the
+ * store.
  *
  * <p>A cache belongs to one {@link WriterSession}. No other writer can change a head record while
  * that session is current, so entries never have to be invalidated.

@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Holds, in the writer, the requests of readers that wait until a view has made enough progress. A
- * view is a read model in the event store that the instances of a projection fill. Each instance
- * commits the offset up to which it has processed its source.
+ * Holds the requests of readers that wait until a view has made enough progress. The requests wait
+ * in the writer, which is the actor that executes the requests to the view's Raft group. A view is
+ * a read model in the event store that the instances of a projection fill. Each instance commits
+ * the offset up to which it has processed its source.
  *
  * <p>If every commit made the writer check all waiting readers, a view that has fallen behind would
  * be slowed down by the very readers that wait for it. Each request is therefore indexed by the

@@ -5,8 +5,9 @@ import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.store.Offsets;
 
 /**
- * The hybrid logical clock from which writers take offsets. An offset is the position of a write in
- * the order of all writes to the event store, and contains a time in microseconds.
+ * The hybrid logical clock from which writers take offsets. A writer is the actor that proposes the
+ * writes of one of the event store's Raft groups. An offset is the position of a write in the order
+ * of all writes to the event store, and contains a time in microseconds.
  *
  * <p>An effect must get a higher offset than its cause, even on another node. Wall clocks alone
  * differ too much to guarantee that. A logical clock alone misses causes that travel outside the

@@ -25,16 +25,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the unanswered requests ("jobs") at the writer of one event group, limits their memory,
- * and runs the requests for each persistence id one at a time.
+ * and runs the requests for each persistence id one at a time. An event group is a Raft group that
+ * stores a share of the event store's entities. Its writer is the actor on the leader's node that
+ * executes the group's requests.
  *
  * <p>A job is <em>ready</em> when the previous job for the same persistence id has been answered,
  * or is a read that already has its result. A job is therefore always validated against committed
  * data. For example, if two appends to one entity arrive together, the second becomes ready only
  * when the first has been committed or has failed.
  *
- * <p>The queue outlives each {@link WriterSession}, so a job that one session returns unfinished
- * keeps its position among the jobs of its persistence id. The queue also schedules the writer's
- * own <em>sweeps</em>, which are requests that remove the keys of deleted data in the background.
+ * <p>The queue outlives each {@link WriterSession} (one period in which this node is the group's
+ * writer), so a job that one session returns unfinished keeps its position among the jobs of its
+ * persistence id. The queue also schedules the writer's own <em>sweeps</em>, which are requests
+ * that remove the keys of deleted data in the background.
  */
 final class JobQueue {
 
@@ -103,9 +106,10 @@ final class JobQueue {
   }
 
   /**
-   * Adds the request of a reader that waits for a view, or rejects it if too many readers are
-   * waiting. The error is deliberately not {@link Overloaded}. After that error, the client would
-   * retry the request, and would pause the very queries that the view needs in order to catch up.
+   * Adds the request of a reader that waits for a view (a read model that a projection fills) to
+   * catch up, or rejects it if too many readers are waiting. The error is deliberately not {@link
+   * Overloaded}. After that error, the client would retry the request, and would pause the very
+   * queries that the view needs in order to catch up.
    */
   private void offerWait(WriterRequest job) {
     if (budget.tryAddWaitingReader()) {

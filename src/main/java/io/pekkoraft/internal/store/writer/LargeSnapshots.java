@@ -11,8 +11,10 @@ import java.util.function.Consumer;
  * do not block other writes. A step is a set of puts and deletes that fits into one batch, and a
  * large snapshot needs several steps.
  *
- * <p>Other writes can be committed between those steps, because no query delivers snapshots. Only
- * the last step, which completes the snapshot, needs a position in the order of offsets.
+ * <p>Other writes can be committed between those steps, although writes must normally commit in the
+ * order of their offsets, in which queries deliver them. This is safe because no query delivers
+ * snapshots. Only the last step, which completes the snapshot, needs a position in the order of
+ * offsets.
  */
 final class LargeSnapshots {
 

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 
 /**
  * Determines from a peer's Raft log a time such that the peer has every write that was acknowledged
- * before that time. When an event group has lost its quorum, the recovery plan shows this time to
- * the operator, as an indication of which writes may be lost.
+ * before that time. When an event group (one of the event store's Raft groups) has lost its quorum,
+ * the recovery plan shows this time to the operator, as an indication of which writes may be lost.
  *
  * <p>The time of the last write in the log is not such a bound. A partitioned leader may append a
  * write at 10:00:02, although the next leader has already acknowledged another write at 10:00:01.
@@ -20,7 +20,8 @@ import java.util.TreeMap;
  * write was created precedes it in the log.
  *
  * <p>A peer forgets its commit index when it restarts, and cannot learn it again without a leader.
- * However, the log itself proves that some batches are committed. A writer proposes each batch only
+ * However, the log itself proves that some batches are committed. The group's writer, which is the
+ * actor on the leader's node that proposes the writes in numbered batches, proposes each batch only
  * once, and has at most {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a limit of 4,
  * the presence of batch 14 therefore proves that batch 10 of the same epoch (the same writer
  * session) is committed.

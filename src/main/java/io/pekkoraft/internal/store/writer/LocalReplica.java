@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writer's access to the Raft peer of its group in this actor system, and to that peer's stored
- * data. Each callback is called once, on an arbitrary thread, with either a result or a failure.
+ * data. The writer ({@link WriterActor}) executes the requests to one group of the event store
+ * while the local peer is the leader. Each callback is called once, on an arbitrary thread, with
+ * either a result or a failure.
  */
 public interface LocalReplica {
   /**
@@ -55,8 +57,9 @@ public interface LocalReplica {
   }
 
   /**
-   * Returns the reason why this node is closed for writes, for example so that a standby cluster
-   * can take over, or empty if the node is open.
+   * Returns the reason why this node is closed for writes, for example so that a standby cluster (a
+   * copy that is continuously restored from this cluster's backup) can take over, or empty if the
+   * node is open.
    */
   default Optional<String> whyClosed() {
     return Optional.empty();

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The production implementation of {@link LocalReplica}. It sends proposals and reads of the fence
+ * (the group's state machine, which records the current writer's epoch and the last accepted batch)
  * to the local peer's actor, and reads data directly from the peer's replica in the {@link
  * NodeStore}.
  */

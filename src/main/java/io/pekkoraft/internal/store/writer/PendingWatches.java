@@ -19,7 +19,9 @@ import java.util.function.ToLongFunction;
 /**
  * Holds the {@link Watch} requests that wait at a group's writer. A watch is a long poll through
  * which a node that runs queries learns about the group's progress. It waits either for the next
- * write, or until the {@link Watermark} has reached a given offset.
+ * write, or until the {@link Watermark} has reached a given offset. The writer is the actor that
+ * executes the group's requests on the leader's node, and the watermark is its promise that no
+ * further write will commit at or below an offset.
  *
  * <p>A watch can subscribe to feeds. A feed is the ordered sequence of entries that one query
  * reads, such as all events with one tag. The reply then contains pages with the new entries of

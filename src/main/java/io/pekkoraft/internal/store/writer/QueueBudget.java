@@ -4,12 +4,15 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.Workload;
 
 /**
- * Limits the memory of the unanswered requests in all writers of a node.
+ * Limits the memory of the unanswered requests in all writers of a node. A writer is the actor that
+ * executes the requests to one event group, which is a Raft group that stores a share of the event
+ * store's entities.
  *
  * <p>There is one queue for each event group and {@link Workload} (class of request). Half of the
  * memory is divided equally among the queues, so that no queue can starve another. Any queue may
- * borrow from the other half. A queue that has any room left accepts a request of any size, so
- * large writes have a separate pool of memory. This class is thread-safe.
+ * borrow from the other half. A queue that has any room left accepts a request of any size, so a
+ * single large write could use up all the memory that can be borrowed. Large writes therefore have
+ * a separate pool of memory. This class is thread-safe.
  */
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;

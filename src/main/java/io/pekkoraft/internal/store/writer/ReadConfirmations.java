@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the reads of a {@link WriterSession} linearizable. A read is evaluated on the local
- * replica, which is outdated if another node has become the group's writer without this session
- * noticing.
+ * replica, which is outdated if another node has become the group's writer (the only actor that may
+ * propose writes) without this session noticing.
  *
  * <p>Each reply therefore waits for a linearizable Raft read (thesis §6.4) of the {@link Fence},
  * the state machine that records the epoch of the current writer. That read starts after the reply
  * was computed. If it shows that the session's epoch is still current, the reply is sent. All
  * waiting replies share one such read.
  *
- * <p>A {@link WaitingRead} (a read that waits for a view to catch up) is confirmed before it is
- * evaluated, so that its reply can be sent as soon as the view has committed. This order is
- * linearizable too. The session was current after the request had arrived, so every later
- * evaluation sees all writes that were acknowledged before the request.
+ * <p>A {@link WaitingRead} (a read that waits for a view, the read model of a projection, to catch
+ * up) is confirmed before it is evaluated, so that its reply can be sent as soon as the view has
+ * committed. This order is linearizable too. The session was current after the request had arrived,
+ * so every later evaluation sees all writes that were acknowledged before the request.
  */
 final class ReadConfirmations {
   private final WriterSession session;

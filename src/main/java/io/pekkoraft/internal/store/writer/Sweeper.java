@@ -66,8 +66,9 @@ final class Sweeper {
   private long lastDeletion;
 
   /**
-   * The offset of the last deletion after which the projections' progress has been read. Later
-   * deletions may concern a projection that has started since. See {@link DeletionHolds#knownTo}.
+   * The offset of the last deletion after which the projections' progress has been read. A
+   * projection that has started since that read may need the events of later deletions, so those
+   * events are retained. See {@link DeletionHolds#knownTo}.
    */
   private long knownTo;
 

@@ -18,8 +18,8 @@ import java.util.function.ToLongFunction;
  *
  * <p>A query merges the events of all groups by offset. It may deliver offset 100 from one group
  * only when no other group can still commit offset 99. The query cannot simply wait for the next
- * event of every group, because a group may be idle. Each writer therefore reports its watermark to
- * the readers.
+ * event of every group, because a group may be idle. The writer of each group, which is the actor
+ * that proposes its writes on the leader's node, therefore reports its watermark to the readers.
  *
  * <p>The writer keeps its promise by holding the watermark below its uncommitted writes, and by
  * advancing its clock to the watermark. But the next writer, whose clock may be behind, must keep

@@ -21,10 +21,10 @@ import java.util.function.IntSupplier;
  * has more than one step.
  *
  * <p>Readers need three records to interpret a write: the format version of the data, the offsets
- * that were skipped between two writers ({@link OffsetGaps}), and the mapping from offsets to times
- * ({@link TimeMark}). If the leader fails, any batch may be the last one to be committed. So when
- * one of these records changes, the change is added to the pipeline before the write that depends
- * on it.
+ * that were skipped between the previous writer session and the next ({@link OffsetGaps}), and the
+ * mapping from offsets to times ({@link TimeMark}). If the leader fails, any batch may be the last
+ * one to be committed. So when one of these records changes, the change is added to the pipeline
+ * before the write that depends on it.
  */
 final class WriteSequencer {
   private final HybridClock clock;

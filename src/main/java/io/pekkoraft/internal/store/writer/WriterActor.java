@@ -51,8 +51,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor that executes the requests to one event group on this node. Every node can have such an
- * actor for the group, but only the actor on the leader's node is the group's writer.
+ * The actor that executes the requests to one event group on this node. An event group is a Raft
+ * group that stores a share of the event store's entities. Every node can have such an actor for
+ * the group, but only the actor on the leader's node is the group's writer.
  *
  * <p>To become the writer, the actor proposes a {@code BeginEpoch} command through the local peer,
  * which succeeds only if that peer is the leader. Identifiers call this attempt a <em>claim</em>.
@@ -203,8 +204,8 @@ final class WriterActor {
                   end(session, WriterSession.superseded());
                   return onLeadershipGained(gained);
                 })
-            // Stop the session explicitly, because its held watches never read the fence and would
-            // not notice the loss of leadership.
+            // Stop the session explicitly, because its held watches (the long polls of live
+            // queries) never read the fence and would not notice the loss of leadership.
             .onMessage(
                 LeadershipLost.class, lost -> end(session, new NotLeader(Optional.empty()))));
   }

@@ -12,10 +12,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
 /**
- * The messages of a {@link WriterActor}, which executes the requests to one event group. In these
- * names, a "claim" is the actor's attempt to become the group's writer by committing a {@code
- * BeginEpoch} command. That command starts a new epoch in the group's state machine, the {@link
- * Fence}, and the actor then executes requests in a {@link WriterSession}.
+ * The messages of a {@link WriterActor}, which executes the requests to one event group (a Raft
+ * group that stores a share of the event store's entities). In these names, a "claim" is the
+ * actor's attempt to become the group's writer by committing a {@code BeginEpoch} command. That
+ * command starts a new epoch in the group's state machine, the {@link Fence}, and the actor then
+ * executes requests in a {@link WriterSession}.
  */
 sealed interface WriterMessage extends DeadLetterSuppression {
   record Submit(List<WriterRequest> requests) implements WriterMessage {}

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request to the event store that is being processed by a group's writer, together with its
- * callback and the bookkeeping of the {@link JobQueue}. The writer's code calls it a <em>job</em>.
+ * callback and the bookkeeping of the {@link JobQueue}. The writer ({@link WriterActor}) executes
+ * the requests to one of the store's Raft groups on the leader's node. Its code calls such a
+ * request a <em>job</em>.
  */
 public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */

@@ -307,10 +307,12 @@ final class WriterSession {
    * Throws {@link Overloaded} if this node is closed for writes and the job is not allowed in that
    * state.
    *
-   * <p>A closed node rejects all writes except sweeps. No client waits for a sweep, and erasing
-   * deleted data from disk depends on sweeps. A closed node also rejects a {@link Watch}, which
-   * reports the group's last offset, until all accepted writes are committed. This ensures that the
-   * final segment of the archive (the continuous backup) includes those writes.
+   * <p>A node is closed for a shutdown of the cluster, or so that a standby cluster can take over
+   * from the archive (the continuous backup). A closed node rejects all writes except sweeps. No
+   * client waits for a sweep, and erasing deleted data from disk depends on sweeps. A closed node
+   * also rejects a {@link Watch}, which reports the group's last offset, until all accepted writes
+   * are committed. The reported offset then covers those writes, which ensures that the archive's
+   * final segment, up to which the archive must contain every acknowledged write, includes them.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();

@@ -9,7 +9,8 @@ import java.util.function.Supplier;
 
 /**
  * The settings and services that all writers of a node share. A writer is the actor that executes
- * the requests to one event group (see {@link WriterActor}).
+ * the requests to one event group (see {@link WriterActor}). An event group is a Raft group that
+ * stores a share of the event store's entities.
  *
  * @param groups the number of event groups, among which the node's caches and threads are divided
  * @param headCacheBytes the total memory for the cached head records (the sequence numbers of
@@ -17,7 +18,8 @@ import java.util.function.Supplier;
  * @param maxBatchBytes the maximum size of the puts and deletes in one batch, at least 63 KiB
  * @param doubtTimeout how long a writer keeps trying to learn the outcome of the batches that were
  *     in flight when its session stopped
- * @param activeFormat returns the cluster's active format version
+ * @param activeFormat returns the cluster's active format version, which determines the formats in
+ *     which data may be written
  * @param evictions returns the evictions of nodes from the cluster that this node knows of. It
  *     returns the same list instance until the evictions change
  */

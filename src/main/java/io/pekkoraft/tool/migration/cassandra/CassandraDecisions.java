@@ -11,8 +11,8 @@ import java.util.Map;
  *     persisted events concurrently
  * @param duplicatesById overrides {@code duplicates} for individual persistence ids
  * @param tagOnly what to do with events that exist only in the tag view
- * @param dropsUnprojected true if such events may be omitted even though a projection may not have
- *     processed them yet
+ * @param dropsUnprojected true if events that exist only in the tag view may be omitted even though
+ *     a projection may not have processed them yet
  * @param allowsGaps true if an entity may be copied even though events that its recovery needs are
  *     missing
  */

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /**
  * Reads the events and snapshots of pekko-persistence-cassandra, or of version 1.0 of Akka's
- * plugin, as the source of an import.
+ * plugin, as the source of an import into this library's event store.
  *
  * <p>The source scans whole tables. Queries by persistence id would need the correct partition size
  * and a complete list of ids, and would silently return too few rows without them. The scanned rows

@@ -25,8 +25,9 @@ import java.util.function.Consumer;
  * own time, so all events that a projection has yet to process come after its new offset.
  *
  * <p>Projections have read the <em>tag view</em>, the table in which the plugin stores a copy of
- * each tagged event. If an earlier event is missing from the tag view, the projection's offset is
- * moved back, so that the projection receives that event too.
+ * each tagged event. If an event before a projection's offset is missing from the tag view, the
+ * projection has never received it. The projection's offset is then moved back, so that the
+ * projection receives that event too.
  */
 final class CassandraTimeline {
   private static final String UNPROJECTED =

@@ -8,7 +8,8 @@ import java.util.zip.CRC32;
 
 /**
  * A time-based UUID, which pekko-persistence-cassandra uses as an offset. The UUID is represented
- * as two numbers that sort in the same order as the UUIDs do in Cassandra.
+ * as two numbers that sort in the same order as the UUIDs do in Cassandra. An import from Cassandra
+ * into this library's event store derives each event's new, numeric offset from these numbers.
  *
  * @param ticks the UUID's timestamp, in units of 100 ns. The part below one millisecond is not a
  *     time: the Cassandra driver uses it to count the UUIDs that its JVM generates within the
@@ -32,9 +33,10 @@ record TimeUuid(long ticks, long node) {
   private static final int OFFSETS_PER_MILLI = 4096;
 
   /**
-   * The upper limit for the milliseconds since 2010 in an offset, which is reached in 2078. The
-   * limit leaves room below 2^53, the limit for imported offsets, for the events of a clock that
-   * was even further ahead.
+   * The upper limit for the time component of a new offset, in milliseconds since 2010. It
+   * corresponds to the year 2078. An event with a later time, which only a wrong clock produces,
+   * receives an offset just after this limit. The limit leaves room for such events below 2^53,
+   * which imported offsets must not exceed.
    */
   private static final long MAX_MILLIS = 63L << 35;
 
@@ -48,7 +50,8 @@ record TimeUuid(long ticks, long node) {
    * of the id, so few other ids have the same time.
    *
    * <p>The time is late enough that its offset is at least 2^44. A later copy into JDBC tables
-   * ({@code OffsetRenumbering}) replaces only such offsets, and must replace this offset too,
+   * ({@code OffsetRenumbering}) renumbers only offsets of at least 2^44, and keeps lower offsets
+   * because it assumes that they came from a database sequence. This offset must be renumbered too,
    * because a projection may have stored it.
    */
   static TimeUuid beforeEventsOf(String id) {

@@ -20,11 +20,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Converts the entity, event, snapshot and state lines of an export into rows for the import, and
- * checks that each persistence id has one complete history. It also detects whether events or
- * states have been edited since the export. For this purpose, each exported line has an
- * <em>origin</em> ({@link LineOrigin}), which records the id and the tags with which the line was
- * exported.
+ * Converts the entity, event, snapshot and state lines of an export (the JSON Lines file that
+ * {@code ctl export} writes) into rows for the import, and checks that each persistence id has one
+ * complete history. It also detects whether events or states have been edited since the export. For
+ * this purpose, each exported line has an <em>origin</em> ({@link LineOrigin}), which records the
+ * id and the tags with which the line was exported.
  *
  * <p>An edit may have dropped a line, or renamed only some of an entity's lines, and the entity
  * would then recover a wrong state. This class therefore tracks on disk which sequence number each

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Parses a full export, a JSON Lines file, one line at a time, and reports each error with its line
- * number.
+ * Parses a full export, the JSON Lines file that {@code ctl export} writes, one line at a time, and
+ * reports each error with its line number.
  *
  * <p>The file may have been processed by scripts or copied incompletely, and a file that is
  * truncated after any line is still valid JSON Lines. To detect lost lines, the parser requires a

@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Reads a full export of an event store, or another file in the same format, as the source of an
- * import. An instance is used for a single run.
+ * Reads a full export of an event store (the JSON Lines file that {@code ctl export} writes), or
+ * another file in the same format, as the source of an import. An instance is used for a single
+ * run.
  *
  * <p>An export contains more than entities, and the user may have edited it, for example to rename
  * persistence ids. This class passes each line of the {@link ExportFile} to the class that handles
@@ -173,9 +174,10 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * Stores an empty state for the projection, as a rebuild does. A projection that is unknown to
-   * the event store would start at the offset given to {@code RaftProjection.withInitialOffset},
-   * and would skip the earlier events. A rebuilt projection ignores that offset.
+   * Stores an empty state for the projection, as a rebuild (an operator's request to process all
+   * events again) does. A projection that is unknown to the event store would start at the offset
+   * given to {@code RaftProjection.withInitialOffset}, and would skip the earlier events. A rebuilt
+   * projection ignores that offset.
    */
   private static void markAsRebuilt(RaftStorage target, String name) {
     var state = CompletionStages.await(target.projection(name).state(Optional.empty()));

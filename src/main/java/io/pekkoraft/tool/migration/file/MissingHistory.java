@@ -27,7 +27,8 @@ import org.apache.pekko.Done;
  * remaining events were imported, a projection could skip deleted events, or resume from an offset
  * of discarded writes, and nothing would report it.
  *
- * <p>There are three kinds of records, each of which applies to one slice:
+ * <p>There are three kinds of records, each of which applies to one slice (one of Pekko's 1024
+ * partitions of the persistence ids):
  *
  * <ul>
  *   <li>A {@link DeletionMark} records up to which offset events of a <em>topic</em> have been
@@ -41,8 +42,8 @@ import org.apache.pekko.Done;
  * </ul>
  *
  * <p>An export lists all three kinds. This class adds the deletion marks that the file cannot
- * contain: for an entity that comes from another journal, and for the topics into which an edit has
- * moved events.
+ * contain: for an entity that comes from another journal, and for the topics into which a user has
+ * moved events by editing the exported file.
  */
 final class MissingHistory {
   private static final byte[] PRESENT = {};

@@ -23,11 +23,13 @@ import java.util.stream.Stream;
  * import cannot access.
  *
  * <p>The rows of a renamed persistence id usually cannot keep their offsets, because an offset of
- * the event store consists of a microsecond and the slice of the id. For example, a row that moves
- * from slice 821 to slice 156 needs the offset of slice 156 in the same microsecond. Another Raft
- * group may already have assigned that offset to a different row. Such rows are therefore buffered
- * on disk until all other offsets are known, and are moved to the next free microsecond if their
- * offset is in use.
+ * the event store consists of a microsecond and the slice of the id (one of Pekko's 1024 partitions
+ * of the persistence ids), and a new id usually has a different slice. For example, a row that
+ * moves from slice 821 to slice 156 needs the offset of slice 156 in the same microsecond. The
+ * slices may belong to different Raft groups of the exported store, and the group of slice 156 may
+ * already have assigned that offset to a different row. Such rows are therefore buffered on disk
+ * until all other offsets are known, and are moved to the next free microsecond if their offset is
+ * in use.
  */
 final class OffsetAssignment {
   private final long exportedTo;

@@ -41,9 +41,10 @@ import java.util.Optional;
  * target, with its offsets, its records of skipped events, and the rows of its view (the tables
  * that the projection maintains in the event store).
  *
- * <p>An edited event or state anywhere in the file prevents all projections from being imported.
- * The rows of the view are therefore buffered on disk until the whole file has been read, and are
- * written after the entities.
+ * <p>An edited event or state anywhere in the file prevents all projections from being imported,
+ * because a projection would continue from its stored offset and never see the edits before that
+ * offset. The rows of the view are therefore buffered on disk until the whole file has been read,
+ * and are written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
@@ -77,10 +78,11 @@ final class ProjectionLines {
   }
 
   /**
-   * Converts the exported state of one projection instance. When both the projection and an
-   * instance have a request to pause or resume, the later request applies. An export contains the
-   * effective value for each instance, so the instance's request is stored with a later position
-   * (2) than the projection's request (1).
+   * Converts the exported state of one projection instance (the part of a projection that has one
+   * {@code ProjectionId}). When both the projection and an instance have a request to pause or
+   * resume, the later request applies. An export contains the effective value for each instance, so
+   * the instance's request must apply. It is therefore stored as if it had been made at offset 2,
+   * and the projection's request as if it had been made at offset 1.
    */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =

@@ -27,10 +27,10 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Copies the event store (the source) into the tables of pekko-persistence-jdbc (the target), so
- * that an application can return to PostgreSQL. This class implements {@code migrate to-jdbc}. The
- * application must be stopped. The copy makes three passes over the persistence ids: it checks that
- * the tables can store the data, copies the data, and compares both sides.
+ * Copies this library's event store (the source) into the tables of pekko-persistence-jdbc (the
+ * target), so that an application can return to PostgreSQL. This class implements {@code migrate
+ * to-jdbc}. The application must be stopped. The copy makes three passes over the persistence ids:
+ * it checks that the tables can store the data, copies the data, and compares both sides.
  *
  * <p>Invariant: for each persistence id, the items in the target (events, snapshots and so on) are
  * a prefix of the items in the source. The target itself therefore shows where an interrupted copy
@@ -51,9 +51,9 @@ public final class CopyToJdbc {
   private final OffsetRenumbering numbers;
 
   /**
-   * The file that preserves {@link OffsetRenumbering#base} for later runs. The base depends on the
-   * offsets of the projections, so a later run could not compute it again after these offsets have
-   * been translated.
+   * The file that preserves {@link OffsetRenumbering#base}, the highest offset that the copy keeps
+   * unchanged, for later runs. The base depends on the offsets of the projections, so a later run
+   * could not compute it again after these offsets have been translated.
    */
   private final ChecksummedFile savedBase;
 

@@ -27,10 +27,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the tables of pekko-persistence-jdbc as the source of an import, by fetching all rows in
- * each run. This source is used where the incremental {@link JdbcSource} does not work: for MySQL
- * and MariaDB, whose rows have no version that would reveal a change, and for the plugin's legacy
- * schema, whose blobs must be decoded before they can be checked.
+ * Reads the tables of pekko-persistence-jdbc as the source of an import into this library's event
+ * store. An import may consist of several runs, and this source fetches all rows in each run. This
+ * source is used where the incremental {@link JdbcSource} does not work: for MySQL and MariaDB,
+ * whose rows have no version that would reveal a change, and for the plugin's legacy schema, whose
+ * blobs must be decoded before they can be checked.
  *
  * @param tagSeparator the separator between the tags of an event in the legacy schema, or the empty
  *     string if the operator has not specified it
@@ -116,7 +117,8 @@ public record JdbcRowSource(
 
     private EntityItem event(ResultSet row) throws SQLException, IOException {
       var number = row.getLong("sequence_number");
-      // Check the column first, because a legacy blob does not record the deletion.
+      // Check the column "deleted" before decoding the event, because a blob of the legacy schema
+      // does not record the deletion.
       if (row.getBoolean("deleted")) {
         return new EntityItem.Deletion(number);
       } else if (!tables.isLegacy(Part.EVENTS)) {

@@ -28,12 +28,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads the tables of pekko-persistence-jdbc in PostgreSQL as the source of an import. The
- * application may continue to write to the tables meanwhile. This class is thread-safe.
+ * Reads the tables of pekko-persistence-jdbc in PostgreSQL as the source of an import into this
+ * library's event store. An import may consist of several runs, each of which copies the changes
+ * since the previous run. The application may continue to write to the tables meanwhile. This class
+ * is thread-safe.
  *
- * <p>PostgreSQL computes a {@link Fingerprint} of each persistence id's rows, so that a run has to
- * fetch only the ids that have changed. The hash of a row covers the system column {@code xmin},
- * the id of the transaction that wrote the row, so computing it reads no payloads.
+ * <p>PostgreSQL computes a {@link Fingerprint} (a compact summary) of each persistence id's rows,
+ * so that a run has to fetch only the ids that have changed. The hash of a row covers the system
+ * column {@code xmin}, the id of the transaction that wrote the row, so computing it reads no
+ * payloads.
  *
  * <p>The highest value of the column {@code ordering} cannot be used to find changes: the column
  * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it.

@@ -198,8 +198,9 @@ public final class JdbcTables {
 
   /**
    * Returns a text that identifies the source by its first table and its database. In PostgreSQL,
-   * the text contains the table's OID rather than its name, because the row hashes that an earlier
-   * run has recorded cannot be compared with the hashes of a different table.
+   * the text contains the table's OID rather than its name, because the row hashes with which an
+   * earlier run of the import has recorded what it copied cannot be compared with the hashes of a
+   * different table.
    */
   String identity() {
     return database.value(

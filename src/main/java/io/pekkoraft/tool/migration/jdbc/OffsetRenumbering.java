@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * Translates the offsets of the event store into offsets for the tables of pekko-persistence-jdbc,
- * and preserves their order. {@link CopyToJdbc} uses it for events, durable states and the offsets
- * of projections.
+ * Translates the offsets of this library's event store into offsets for the tables of
+ * pekko-persistence-jdbc, and preserves their order. {@link CopyToJdbc} uses it for events, durable
+ * states and the offsets of projections.
  *
  * <p>The event store's offsets are derived from a time, so they are large and far apart. They
  * cannot be copied, because pekko-persistence-jdbc assumes that each unused number belongs to an
@@ -33,9 +33,10 @@ record OffsetRenumbering(long base, long[] replaced) {
    * Computes the renumbering.
    *
    * @param stored the offsets of all events and durable states in the event store
-   * @param held the offsets that projections have stored. They count toward the base, because their
-   *     events may have been deleted, and a projection would skip another event that received such
-   *     a number
+   * @param held the offsets that projections have stored. They count toward {@code base}, because
+   *     the event at a projection's offset may have been deleted. The new numbers could otherwise
+   *     start at or below that offset, and the projection would skip the events that received those
+   *     numbers
    */
   static OffsetRenumbering of(LongStream stored, LongStream held) {
     var all = stored.toArray();

@@ -65,8 +65,9 @@ public record ProjectionOffsets(
         }
         var readsJournal =
             projection.instance(stored.key()).filter(it -> !it.sources().isEmpty()).isPresent();
-        // Do not translate the offset of a view. The view's rows are not copied, so the projection
-        // that fills the application's former SQL table must continue at its own former offset.
+        // Do not translate the offset of a view. The view's rows are not copied, so the application
+        // returns to the SQL table that the view had replaced. That table has not been updated
+        // since, so its projection must continue from the offset at which it stopped.
         var offset =
             stored
                 .value()

@@ -15,8 +15,8 @@ import java.util.Set;
  *
  * <p>For example, the link between A and B is cut, but both can reach C. The library relays its
  * Raft messages through C, so A and B both keep their member leases (their right to stay in the
- * cluster). The messages of Pekko Cluster and of the application are not relayed, so either A or B
- * must leave.
+ * cluster, which a quorum of nodes grants). The messages of Pekko Cluster and of the application
+ * are not relayed, so either A or B must leave.
  *
  * @param table the placement table, which lists the data directories that hold the replicas of each
  *     Raft group

@@ -97,8 +97,9 @@ public interface DowningEnvironment {
   ProcessState processOf(NodeIncarnation node, long processUid);
 
   /**
-   * Sends a lease renewal to a voter of the placement group, which is identified by the number of
-   * its data directory.
+   * Sends a lease renewal to a voter of the placement group (the Raft group that replicates the
+   * placement table). A renewal asks to extend this node's time-limited right to stay in the
+   * cluster. The voter is identified by the number of its data directory.
    */
   void send(int voter, Renewal renewal);
 

@@ -377,9 +377,10 @@ public final class DowningNode {
    * Returns the uids of the evicted or exiting members that have stopped and may be removed now.
    *
    * <p>The removal waits until the remaining members have seen the eviction, because they fence the
-   * evicted member when they recover its entities. The removal also waits if {@link
-   * #letsOthersGoFirst} is true. The wait is limited to the duration of one lease, so a member that
-   * cannot save the placement table delays the failover by no more than that.
+   * evicted member when they recover its entities, and they can fence only a member whose eviction
+   * they have seen. The removal also waits if {@link #letsOthersGoFirst} is true. The wait is
+   * limited to the duration of one lease, so a member that cannot save the placement table delays
+   * the failover by no more than that.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =

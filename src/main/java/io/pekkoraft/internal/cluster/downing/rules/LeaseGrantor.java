@@ -19,9 +19,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Grants member leases on a node that is a voter of the placement group. A member lease is a node's
- * right to stay in the Pekko Cluster; {@link DowningNode} describes the protocol, and {@link
- * MemberLease} is the member's side of it.
+ * Grants member leases on a node that is a voter of the placement group. That Raft group replicates
+ * the placement table, which records where the replicas are stored and which members have been
+ * evicted (ordered to leave the cluster). A member lease is a node's right to stay in the Pekko
+ * Cluster; {@link DowningNode} describes the protocol, and {@link MemberLease} is the member's side
+ * of it.
  *
  * <p>The grantor grants a lease to each node incarnation (one run of a node) that its placement
  * table does not list as evicted. It also tracks which members have failed to renew their leases,

@@ -9,8 +9,9 @@ import java.util.List;
  * A message of the protocol by which a member of the Pekko Cluster renews its lease, which is its
  * right to stay in the cluster. The member sends a {@link Renewal} to each voter of the placement
  * group (the Raft group that replicates the placement table), and each voter responds with a {@link
- * Grant}. {@link DowningNode} describes the protocol. The messages identify other members by their
- * Pekko Cluster uids.
+ * Grant}. The placement table records where the replicas are stored, and which members have been
+ * evicted (ordered to leave the cluster). {@link DowningNode} describes the protocol. The messages
+ * identify other members by their Pekko Cluster uids.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({

@@ -17,11 +17,12 @@ import java.util.function.ToLongFunction;
  * downs the node when the lease expires, and its class comment describes the protocol.
  *
  * <p>The node requests the lease from the voters of the placement group (see {@link LeaseQuorum}),
- * and this class collects their grants. The lease is valid as long as the grants of a quorum are
- * valid. Each grant is counted from the moment at which the node sent its request, so a delayed
- * response cannot lengthen the lease. For example, if two of three voters grant 5 s in response to
- * a request sent at 10 s, the lease expires at 15 s. Times are in nanoseconds since the node
- * started.
+ * and this class collects their grants. That Raft group replicates the placement table, which
+ * records where the replicas are stored and which members have been evicted (ordered to leave the
+ * cluster). The lease is valid as long as the grants of a quorum are valid. Each grant is counted
+ * from the moment at which the node sent its request, so a delayed response cannot lengthen the
+ * lease. For example, if two of three voters grant 5 s in response to a request sent at 10 s, the
+ * lease expires at 15 s. Times are in nanoseconds since the node started.
  */
 final class MemberLease {
   /**
@@ -150,9 +151,9 @@ final class MemberLease {
 
   /**
    * Returns true if the next renewal can be skipped, because a quorum has granted the lease very
-   * recently and no voter has reported a finding about any member. Even with a long lease, renewals
-   * must remain frequent enough for the voters to consider them up to date ({@link
-   * DowningNode#RECENT_NANOS}).
+   * recently and no voter has reported a finding about any member, such as a lease that was not
+   * renewed in time. Even with a long lease, renewals must remain frequent enough for the voters to
+   * consider them up to date ({@link DowningNode#RECENT_NANOS}).
    */
   boolean needsNoRenewal(long now) {
     var limit =

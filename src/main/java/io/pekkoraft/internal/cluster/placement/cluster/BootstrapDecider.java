@@ -13,15 +13,18 @@ import org.apache.pekko.management.cluster.bootstrap.SeedNodesObservation;
 import scala.concurrent.Future;
 
 /**
- * The join decider for Pekko Cluster Bootstrap that connects Bootstrap to the placement, through
- * the {@link BootstrapState}. It delegates to Pekko's standard decider, and adds two things:
+ * The join decider for Pekko Cluster Bootstrap that connects Bootstrap to the library's placement
+ * layer, through the {@link BootstrapState}. That layer decides which nodes hold the replicas of
+ * each Raft group, and also when this node joins or forms a Pekko Cluster. This class delegates to
+ * Pekko's standard decider, and adds two things:
  *
  * <ul>
- *   <li>It passes the discovered node addresses to the placement. Pekko Discovery finds only
+ *   <li>It passes the discovered node addresses to the placement layer. Pekko Discovery finds only
  *       management ports, but Bootstrap asks each port for the address of its node, even while it
  *       has found too few nodes to form a cluster.
- *   <li>When the placement has restricted Bootstrap to joining, it keeps Bootstrap probing until an
- *       existing cluster is found. This prevents a restarted node from forming a second cluster.
+ *   <li>When the placement layer has restricted Bootstrap to joining, it keeps Bootstrap probing
+ *       until an existing cluster is found. This prevents a restarted node from forming a second
+ *       cluster.
  * </ul>
  *
  * <p>Only Bootstrap loads this class, because Bootstrap is an optional dependency.

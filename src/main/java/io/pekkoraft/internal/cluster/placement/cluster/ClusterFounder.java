@@ -17,6 +17,10 @@ import org.slf4j.LoggerFactory;
  * {@link ClusterJoiner} calls it on each tick. The {@link FoundingRules} define the conditions, and
  * this class adds the waiting times for which each condition must hold. Not thread-safe.
  *
+ * <p>The placement table records which nodes hold the replicas of each Raft group, and also the
+ * members of the Pekko Cluster. The placement group is the Raft group that stores this table. An
+ * eviction is a decision, recorded in the table, that a node must leave the Pekko Cluster.
+ *
  * <p>A cluster is replaced in two steps:
  *
  * <ol>

@@ -18,8 +18,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes this node join the Pekko Cluster to which the other nodes of its placement table belong. If
- * no such cluster exists, the {@link ClusterFounder} decides which node forms it. The placement
- * actor calls this class on its ticks. Not thread-safe.
+ * no such cluster exists, the {@link ClusterFounder} decides which node forms it. The {@code
+ * PlacementActor}, which runs this node's replicas, calls this class on its ticks. Not thread-safe.
+ *
+ * <p>The placement table records which nodes hold the replicas of each Raft group, and the
+ * placement group is the Raft group that stores this table. An eviction is a decision, recorded in
+ * the table, that a node must leave the Pekko Cluster.
  *
  * <p>Seed nodes alone are not sufficient for this. For example, a restarted first seed node that
  * cannot reach the other seed nodes would form a second cluster, and singletons and shards would

@@ -14,6 +14,10 @@ import org.apache.pekko.actor.Address;
  * placement table, and which of these clusters is the main one. Normally all nodes are in one
  * cluster. The methods have no side effects.
  *
+ * <p>The placement table records which nodes hold the replicas of each Raft group. It also records
+ * the members of the Pekko Cluster, and the nodes that have been evicted (ordered to leave the
+ * cluster).
+ *
  * @param directory the latest reports of this node and of the nodes that it can reach
  * @param seeds the configured seed nodes
  */

@@ -10,16 +10,18 @@ import java.util.stream.Stream;
 
 /**
  * The rules by which the placement group ensures that only one Pekko Cluster exists. The placement
- * group is the Raft group that stores the placement table. The methods have no side effects, and
- * {@link ClusterFounder} acts on their results. The rules do not apply if the application uses the
- * downing provider of another library.
+ * group is the Raft group that stores the placement table, which records the nodes that hold the
+ * replicas of each group. The methods have no side effects, and {@link ClusterFounder} acts on
+ * their results. The rules do not apply if the application uses the downing provider of another
+ * library.
  *
  * <p>The table records the members of the cluster. Each member holds a <em>member lease</em>, which
  * it must renew with a quorum of the placement group's voters, and stops when the lease expires. If
  * no recorded member is reachable, for example after a restart of all nodes, a single log entry
- * evicts all of them and records a <em>founding member</em>, the node that may form the next
- * cluster. Once a quorum of the voters has that entry, no former member can renew its lease. The
- * founding member therefore only has to wait until the last lease has expired.
+ * evicts all of them (orders them to leave the cluster) and records a <em>founding member</em>, the
+ * node that may form the next cluster. Once a quorum of the voters has that entry, no former member
+ * can renew its lease. The founding member therefore only has to wait until the last lease has
+ * expired.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {

@@ -21,8 +21,8 @@ public record MembershipDiagnosis(
 
   /**
    * Returns the reason why the application cannot serve requests on this node, or empty if it can.
-   * The node must be a member of the main Pekko Cluster with the status Up, and must not have been
-   * evicted.
+   * The node must be a member of the main Pekko Cluster (see {@link ClusterRules#mainCluster}) with
+   * the status Up, and must not have been evicted (ordered to leave the cluster).
    */
   public Optional<String> readinessProblem() {
     var self = directory.self();

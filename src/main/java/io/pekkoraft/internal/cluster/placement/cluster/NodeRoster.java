@@ -20,9 +20,10 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Maintains the list of all nodes that the cluster status shows. The roster combines the reports of
- * the reachable nodes, the placement table and the Pekko Cluster membership. It also remembers
- * nodes that have gone down, so that the status can still show their last address and version, and
- * since when they have been unreachable. Not thread-safe.
+ * the reachable nodes, the placement table (which records the nodes that hold replicas, and the
+ * nodes that were evicted, that is, ordered to leave the cluster) and the Pekko Cluster membership.
+ * It also remembers nodes that have gone down, so that the status can still show their last address
+ * and version, and since when they have been unreachable. Not thread-safe.
  */
 public final class NodeRoster {
   /**

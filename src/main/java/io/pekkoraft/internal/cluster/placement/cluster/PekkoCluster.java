@@ -7,8 +7,10 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The operations of Pekko Cluster that the placement uses. {@link ClusterAdapter} implements them
- * with the real cluster extension, and the simulator in the tests implements them with a model.
+ * The operations of Pekko Cluster that the library's placement layer uses. That layer decides which
+ * nodes hold the replicas of each Raft group, and also when this node joins or forms a Pekko
+ * Cluster. {@link ClusterAdapter} implements them with the real cluster extension, and the
+ * simulator in the tests implements them with a model.
  */
 public interface PekkoCluster {
   /**
@@ -78,8 +80,8 @@ public interface PekkoCluster {
   Optional<Duration> leaseTimeout();
 
   /**
-   * Returns true if the placement may form a new Pekko Cluster. Otherwise that is left to the first
-   * seed node or to Cluster Bootstrap, unless Bootstrap's settings forbid new clusters.
+   * Returns true if the placement layer may form a new Pekko Cluster. Otherwise that is left to the
+   * first seed node or to Cluster Bootstrap, unless Bootstrap's settings forbid new clusters.
    */
   default boolean mayFound() {
     return provider() != Provider.OTHER;

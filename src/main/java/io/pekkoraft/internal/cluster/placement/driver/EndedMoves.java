@@ -8,8 +8,9 @@ import java.util.Map;
 
 /**
  * Remembers the replica moves that have completed or been cancelled, but are still listed in the
- * placement table. The {@link PlacementDriver} removes them from the table in its next planning
- * round, so that the table changes at most once per round. Not thread-safe.
+ * placement table (the replicated record of which nodes hold the replicas, and of the moves in
+ * progress). The {@link PlacementDriver} removes them from the table in its next planning round, so
+ * that the table changes at most once per round. Not thread-safe.
  *
  * <p>The result of a move is valid only if this driver has written every version of the table since
  * the move's last step started. Otherwise another driver may have finished the move in the meantime
@@ -24,8 +25,8 @@ final class EndedMoves {
   private long foreignVersion;
 
   /**
-   * Records the result of a move, unless the driver has received a table from another writer since
-   * the move's last step started.
+   * Records the result of a move, unless the driver has received a table that it did not write
+   * itself since the move's last step started.
    *
    * @param version the version of the table at the start of the move's last step
    */

@@ -23,6 +23,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Creates and caches this node's clients for the groups in the placement table: the placement
  * group, the event groups and the machine groups. Creating a client also registers the {@link
  * PeerLocator} with which the transport finds the group's peers. Thread-safe.
+ *
+ * <p>The placement table records which nodes hold the replicas of each Raft group, and the
+ * placement group is the Raft group that stores this table. An event group is a Raft group that
+ * stores a share of the event store's entities, and a machine group is a Raft group that runs a
+ * state machine of the application.
  */
 public final class GroupClients {
   private final ActorSystem<?> system;
@@ -63,8 +68,8 @@ public final class GroupClients {
     var clientSettings = RaftSettings.create(settings.config());
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
-      // The application has spawned a plain Raft group with the same name on this node. Return a
-      // client that rejects all requests, so that the placement does not mistake that group for the
+      // The application has spawned a Raft group of its own with the same name on this node. Return
+      // a client that rejects all requests, so that the library does not mistake that group for the
       // machine group.
       return InternalGroups.placed(
           system,

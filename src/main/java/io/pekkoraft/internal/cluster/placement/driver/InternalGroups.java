@@ -29,7 +29,8 @@ public final class InternalGroups {
   }
 
   /**
-   * Returns the client that the application uses for a machine group. The library, not the
+   * Returns the client that the application uses for a machine group, which is a Raft group that
+   * {@code ClusterRaft} runs for a state machine of the application. The library, not the
    * application, chooses the members of such a group.
    *
    * @param whyClosed is called for each request, and returns the reason if the request must be

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The actor that moves replicas and leaders between nodes, to replace lost replicas, drain nodes
  * and balance the load. It runs on the node that leads the placement group, which is the Raft group
- * that stores the {@link PlacementTable}.
+ * that stores the {@link PlacementTable}. The table records which nodes hold the replicas of each
+ * group, and which moves are in progress.
  *
  * <p>On each tick, the driver reads the table and runs a <em>planning round</em>: {@link
  * PlacementRules} computes the next table from the nodes' reports, and the driver stores that
@@ -361,9 +362,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   /**
-   * Returns true if the move belongs to a machine group, and the target node does not currently
-   * report the group's state machine as initialized. For example, the target may have restarted
-   * with a release of the application that does not have that state machine.
+   * Returns true if the move belongs to a machine group (a Raft group that runs a state machine of
+   * the application), and the target node does not currently report the group's state machine as
+   * initialized. For example, the target may have restarted with a release of the application that
+   * does not have that state machine.
    */
   private boolean lacksMachine(Move move) {
     return table.orElseThrow().isMachineGroup(move.group())

@@ -12,8 +12,9 @@ import java.util.function.UnaryOperator;
 
 /**
  * A client of the placement group, which is the Raft group that stores the {@link PlacementTable}.
- * The client reads and changes the table, and can be used on any node. Changes use optimistic
- * concurrency control, based on the table's version.
+ * The table records which nodes hold the replicas of each group. The client reads and changes the
+ * table, and can be used on any node. Changes use optimistic concurrency control, based on the
+ * table's version.
  */
 public final class PlacementGroup {
   private static final int MAX_ATTEMPTS = 20;

@@ -77,7 +77,8 @@ record ReplicaMove(
    * Performs the next step of the move. The future fails if the group rejects a change or does not
    * respond.
    *
-   * @param storedMoves reads the current list of moves from the table in the placement group
+   * @param storedMoves reads the current list of moves from the placement table, the replicated
+   *     record of which nodes hold the replicas and which moves are in progress
    */
   CompletionStage<StepResult> step(
       RaftAdmin admin, Supplier<CompletionStage<List<Move>>> storedMoves) {

@@ -8,8 +8,9 @@ import java.util.function.BiConsumer;
 import org.slf4j.event.Level;
 
 /**
- * Limits how often the placement actor and the placement driver log recurring messages. Both check
- * their conditions several times a second, and would otherwise flood the log. Time is measured by
+ * Limits how often the {@code PlacementActor} (which runs this node's replicas) and the {@link
+ * PlacementDriver} (which moves replicas between nodes) log recurring messages. Both check their
+ * conditions several times a second, and would otherwise flood the log. Time is measured by
  * counting the ticks of the owning actor. Not thread-safe.
  */
 public final class ThrottledLog {

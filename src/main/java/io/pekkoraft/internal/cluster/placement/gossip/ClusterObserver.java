@@ -15,9 +15,10 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Turns the nodes' reports into the {@link Observation} from which the placement driver plans its
- * moves. In particular, it measures how long each data directory has been <em>away</em>, which
- * means that no reachable node reports the directory as open. A directory that stays away for too
- * long is declared lost, and its replicas are re-created elsewhere.
+ * moves. The driver is the actor that moves replicas between nodes, and it records their locations
+ * in the placement table. In particular, it measures how long each data directory has been
+ * <em>away</em>, which means that no reachable node reports the directory as open. A directory that
+ * stays away for too long is declared lost, and its replicas are re-created elsewhere.
  *
  * <p>Every node runs an observer, so that the measurement does not start from zero when the driver
  * moves to another node. Not thread-safe.

@@ -11,7 +11,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Decides whether a node may <em>open</em> its data directory, that is, run the replicas in it. The
- * placement actor repeats this check while the node runs.
+ * {@code PlacementActor} repeats this check while the node runs. The check uses the placement
+ * table, which lists the data directories of a cluster and the replicas in each of them.
  *
  * <p>The main danger is a copied directory, such as a cloned disk: two nodes with the same Raft
  * journals could vote twice in one term. A node whose address matches the address that the

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
  * runs a copy of the directory cannot replace it, so the copy's replicas cannot act as the same
  * Raft peers.
  *
- * <p>A process becomes an owner only after it has reported the directory as open. The address in
- * the placement table is not sufficient, because another node may have taken over that address. Not
- * thread-safe.
+ * <p>A process becomes an owner only after it has reported the directory as open. The directory's
+ * address in the placement table (the replicated list of the data directories and their replicas)
+ * is not sufficient, because another node may have taken over that address. Not thread-safe.
  */
 public final class DataDirOwners {
   private final Map<String, NodeReport> owners = new TreeMap<>();

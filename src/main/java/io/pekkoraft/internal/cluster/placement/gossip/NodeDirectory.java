@@ -11,7 +11,9 @@ import org.apache.pekko.actor.Address;
 
 /**
  * An immutable view of the nodes that this node can currently reach, each represented by its latest
- * {@link NodeReport}. The placement bases its decisions on this view.
+ * {@link NodeReport}. The placement layer, which decides which nodes hold the replicas of each Raft
+ * group, bases its decisions on this view. It records the decisions in the placement table, which a
+ * Raft group called the placement group stores.
  *
  * <p>A data directory is <em>present</em> if a node in this view shares this node's placement table
  * and reports the directory as open, which means that its replicas may run.
@@ -87,7 +89,9 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
 
   /**
    * Returns the number of the data directory that holds the leader of each event group and machine
-   * group, by group name. The placement group and groups without a known leader are omitted.
+   * group, by group name. The placement group and groups without a known leader are omitted. An
+   * event group is a Raft group that stores a share of the event store's entities, and a machine
+   * group is a Raft group that runs a state machine of the application.
    */
   public SortedMap<String, Integer> leaders(PlacementTable table) {
     var leaders = new TreeMap<String, Integer>();

@@ -24,16 +24,17 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Exchanges {@link NodeReport}s and the placement table with the other nodes. The exchange uses the
- * library's own transport, so a starting node can find the other nodes and obtain the current table
- * before Pekko Cluster or any Raft group is available.
+ * Exchanges {@link NodeReport}s and the placement table with the other nodes. The placement table
+ * records which nodes hold the replicas of each Raft group. The exchange uses the library's own
+ * transport, so a starting node can find the other nodes and obtain the current table before Pekko
+ * Cluster or any Raft group is available.
  *
  * <p>A request and its response each carry the sender's report, and also the sender's placement
  * table if the receiver needs it. This node sends a request to another node when its own report has
  * changed, or when the last report from that node is 1 second old. If no report has changed for a
  * while, that interval is 2.5 seconds.
  *
- * <p>All times are in nanoseconds. Not thread-safe: the placement actor owns the instance.
+ * <p>All times are in nanoseconds. Not thread-safe: the {@code PlacementActor} owns the instance.
  */
 public final class NodeGossip {
   private static final String SERVICE = "raft-placement";

@@ -22,7 +22,8 @@ import org.apache.pekko.actor.Address;
  *     it
  * @param open true if the data directory has passed the {@link DataDirCheck}, so that its replicas
  *     may run
- * @param table the id and version of the node's placement table
+ * @param table the id and version of the node's copy of the placement table, which records the
+ *     nodes that hold the replicas of each group
  * @param ledGroups the groups whose leader runs on the node
  * @param presentDataDirs the node addresses of the open data directories that the node can reach,
  *     including its own directory, by directory id
@@ -66,7 +67,8 @@ public record NodeReport(
 
     /**
      * Returns true if the two tables belong to different clusters. A table of version 0 is never
-     * foreign, because no placement group has committed it yet, so it can still be replaced.
+     * foreign, because no placement group (the Raft group that stores the table) has committed it
+     * yet, so it can still be replaced.
      */
     public boolean isForeignTo(TableSummary other) {
       return version > 0 && other.version > 0 && !id.equals(other.id);

@@ -1,7 +1,8 @@
 /**
  * The gossip protocol with which the nodes find each other, exchange reports about themselves, and
- * distribute the placement table. It runs over the library's own transport, and does not depend on
- * Pekko Cluster. The package also contains the conclusions that a node draws from the reports, such
- * as which data directories are reachable and whether it may use its own directory.
+ * distribute the placement table (the record of which nodes hold the replicas of each Raft group).
+ * The protocol runs over the library's own transport, and does not depend on Pekko Cluster. The
+ * package also contains the conclusions that a node draws from the reports, such as which data
+ * directories are reachable and whether it may use its own directory.
  */
 package io.pekkoraft.internal.cluster.placement.gossip;

@@ -20,7 +20,8 @@ final class ContactPoints {
 
   /**
    * Returns the addresses to contact. Because nodes report which data directories they can reach,
-   * one known address is enough to find all nodes. The result contains:
+   * one known address is enough to find all nodes. The placement table is the replicated list of
+   * the data directories and their replicas. The result contains:
    *
    * <ul>
    *   <li>the addresses that the placement table records for unreachable data directories, and for

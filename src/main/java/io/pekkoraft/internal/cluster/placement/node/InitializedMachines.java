@@ -14,7 +14,9 @@ import java.util.function.Supplier;
 /**
  * The registry of the state machines ("machines") that the application has initialized on this node
  * with {@code ClusterRaft.init}, by name. The node reports these names to the other nodes, and can
- * run a replica of a machine group only while the group's machine is registered here. Thread-safe.
+ * run a replica of a machine group only while the group's machine is registered here. A machine
+ * group is the Raft group that runs such a state machine, on nodes that the library chooses.
+ * Thread-safe.
  */
 public final class InitializedMachines {
   private final ConcurrentNavigableMap<String, Machine> machines = new ConcurrentSkipListMap<>();
@@ -73,12 +75,14 @@ public final class InitializedMachines {
 
   /**
    * Handles the discovery that a machine group has been deleted. The node unregisters the machine,
-   * because the placement would otherwise bootstrap the group again immediately.
+   * because the library bootstraps a group for each machine that enough nodes report, and would
+   * otherwise create the group again immediately.
    *
    * <p>The deletion may have happened before the call of {@code ClusterRaft.init}, for example if
-   * this node was down during the deletion and has restarted with its saved placement table. In
-   * that case the call asks for a new group. The node therefore keeps a machine whose group has not
-   * been {@linkplain #recordExisting confirmed to exist} since the machine was initialized.
+   * this node was down during the deletion and has restarted with its saved placement table (the
+   * list of the groups and their replicas), which still contains the group. In that case the call
+   * asks for a new group. The node therefore keeps a machine whose group has not been {@linkplain
+   * #recordExisting confirmed to exist} since the machine was initialized.
    */
   void onGroupDeleted(String name) {
     if (withGroup.contains(name)) {

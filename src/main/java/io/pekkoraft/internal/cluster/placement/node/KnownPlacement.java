@@ -22,10 +22,12 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
 /**
- * This node's current view of the placement: its copy of the placement table, the latest reports of
- * the other nodes, and the progress of its own start. The {@link PlacementActor} publishes its
- * state here so that any thread can read it without sending a message. For example, the transport
- * uses this object as the {@link PeerLocator} that finds the node of a peer.
+ * Holds what this node currently knows about the placement of replicas: its copy of the placement
+ * table, the latest reports in which the other nodes describe themselves, and the progress of its
+ * own start. The placement table records which data directories (the storage of one node each) hold
+ * the replicas of each Raft group. The {@link PlacementActor} publishes its state here so that any
+ * thread can read it without sending a message. For example, the transport uses this object as the
+ * {@link PeerLocator} that finds the node of a peer.
  *
  * <p>Only the actor updates this object, except for the {@link #machines}, which the application's
  * threads also change.
@@ -161,8 +163,9 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns the future that completes when this node's Pekko Cluster is known to use the same
-   * placement table, and the table records this node if that is required. See {@code
-   * Placement.clusterVerified}.
+   * placement table, and the table records this node or its data directory. The second condition
+   * ensures that a node that later forms a replacement cluster waits for this node to stop. It does
+   * not apply with the downing provider of another library. See {@code Placement.clusterVerified}.
    */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;
@@ -257,9 +260,10 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns true for a machine group that is still forming, or whose state machine is initialized
-   * on too few nodes for a quorum. Such a group must not keep this node from being ready, because a
-   * rollout that adds or removes the state machine could then never continue.
+   * Returns true for a machine group (a group that runs a state machine of the application) that is
+   * still being bootstrapped, or whose state machine is initialized on too few nodes for a quorum.
+   * Such a group must not keep this node from being ready, because a rollout that adds or removes
+   * the state machine could then never continue.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

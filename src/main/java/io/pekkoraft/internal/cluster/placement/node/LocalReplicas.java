@@ -22,8 +22,9 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Starts, stops and deletes the replicas in this node's data directory. At most one replica of each
- * group runs at a time. The callers decide which replicas should run. Thread-safe.
+ * Starts, stops and deletes the replicas in this node's data directory. A replica is this node's
+ * member of a Raft group, together with its data. At most one replica of each group runs at a time.
+ * The callers decide which replicas should run. Thread-safe.
  */
 public final class LocalReplicas {
   private final ActorSystem<?> system;
@@ -71,8 +72,9 @@ public final class LocalReplicas {
   }
 
   /**
-   * Stops the replica of a group if it was started under the given data directory number. The
-   * result completes when the replica has stopped, or immediately if no such replica is running.
+   * Stops the replica of a group if it was started under the given data directory number, which is
+   * the number that identifies the directory in the cluster's placement table. The result completes
+   * when the replica has stopped, or immediately if no such replica is running.
    */
   public synchronized CompletionStage<Done> stop(int dataDir, String group) {
     var replica = running.get(group);
@@ -86,8 +88,9 @@ public final class LocalReplicas {
   /**
    * Deletes all data of a stopped replica.
    *
-   * @param eventMachine creates the state machine of an event group. It is needed because that
-   *     state machine keeps files of its own, which must be deleted too
+   * @param eventMachine creates the state machine of an event group (a Raft group that stores a
+   *     share of the journal's entities). It is needed because that state machine keeps files of
+   *     its own, which must be deleted too
    */
   CompletionStage<Done> erase(
       String group,

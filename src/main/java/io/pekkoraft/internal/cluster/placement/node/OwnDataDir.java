@@ -32,9 +32,10 @@ import org.apache.pekko.actor.typed.Behavior;
 
 /**
  * Keeps this node's data directory in line with the placement table, on behalf of the {@link
- * PlacementActor}. It saves each new table, starts the peers (the Raft actors of the replicas) that
- * the table assigns to the directory, and deletes the peers that have been moved to other nodes or
- * whose groups have been deleted.
+ * PlacementActor}. The placement table records which data directories (the storage of one node
+ * each) hold the replicas of each Raft group. This class saves each new table, starts the peers
+ * (the Raft actors of the replicas) that the table assigns to the directory, and deletes the peers
+ * that have been moved to other nodes or whose groups have been deleted.
  *
  * <p>Not thread-safe, except where a method states otherwise.
  */
@@ -145,8 +146,9 @@ public final class OwnDataDir {
 
   /**
    * Returns true if the peer of the given group may start now. While the table has version 0, only
-   * the placement group starts, because that table is uncommitted and may still be replaced. The
-   * peer of a machine group starts only after the application has initialized the group's state
+   * the placement group (the Raft group that replicates the table) starts, because that table is
+   * uncommitted and may still be replaced. The peer of a machine group (a group that runs a state
+   * machine of the application) starts only after the application has initialized the group's state
    * machine on this node.
    */
   private boolean mayStart(String group) {

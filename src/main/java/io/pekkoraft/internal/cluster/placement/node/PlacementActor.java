@@ -105,7 +105,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * The minimum time for which a node without a data directory keeps a newly received table that no
-   * storing node has reported yet. See {@link #isTableAbandoned}.
+   * storing node (a node with a data directory) has reported yet. See {@link #isTableAbandoned}.
    */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
@@ -193,7 +193,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /**
    * The settings and dependencies of the actor.
    *
-   * @param groupCount the configured number of event groups
+   * @param groupCount the configured number of event groups, which are the Raft groups that store
+   *     the journal's data
    * @param replicas the configured number of replicas of each group
    * @param ownDataDir this node's data directory, or empty if the node stores no replicas and only
    *     sends commands
@@ -512,7 +513,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /**
    * Allows this node to send requests to the groups once two conditions hold. A table loaded from
    * disk must be confirmed to be the table that the node's Pekko Cluster uses. In addition, the
-   * table must record this node where {@link ClusterJoiner#isKnownToFounders} requires that.
+   * table must record this node or its data directory, so that a node that later forms a
+   * replacement cluster waits for this node to stop. The second condition does not apply with the
+   * downing provider of another library (see {@link ClusterJoiner#isKnownToFounders}).
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
@@ -570,9 +573,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Asks the placement group whether the groups of newly initialized state machines still exist. A
-   * later deletion of a group unregisters its state machine only after this confirmation (see
-   * {@link InitializedMachines#onGroupDeleted}). Neither this node's table nor gossip can give the
+   * Asks the placement group whether the groups of newly initialized state machines still exist.
+   * These <em>machine groups</em> are the Raft groups that run the application's own state
+   * machines.
+   *
+   * <p>When this node learns that such a group has been deleted, it unregisters the state machine
+   * only if the group's existence was confirmed in this way. Otherwise the deletion may have
+   * happened before the initialization, which then asks for a new group (see {@link
+   * InitializedMachines#onGroupDeleted}). Neither this node's table nor gossip can give the
    * confirmation, because even a new leader of the placement group may have an outdated copy of the
    * table.
    */
@@ -723,7 +731,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    *
    * <ul>
    *   <li>If two nodes of a new cluster have each created a first table, and this blocks the
-   *       bootstrap of the placement group, the table with the higher rank wins.
+   *       bootstrap of the placement group, the table with the greater id wins.
    *   <li>A node without a data directory replaces a table that no storing node has any more (see
    *       {@link #isTableAbandoned}).
    * </ul>

@@ -18,7 +18,8 @@ import java.util.UUID;
 /**
  * Implements {@link PlacementStorage} with two files in a subdirectory of the node's data
  * directory. One file contains the id of the data directory, and the other contains the last
- * placement table that the node has adopted. Each is a {@link ChecksummedFile}.
+ * placement table that the node has adopted. That table records which data directories hold the
+ * replicas of each Raft group. Each file is a {@link ChecksummedFile}.
  */
 public final class PlacementFiles implements PlacementStorage {
   private static final String DATA_DIR_ID_FILE = "data-dir-id";

@@ -6,8 +6,9 @@ import java.time.Duration;
 import org.apache.pekko.actor.Address;
 
 /**
- * The settings that describe this node to the placement, and that control when replicas are
- * re-created. {@code reference.conf} documents each of them under {@code pekko-raft.placement}.
+ * The settings that describe this node to the placement layer, which decides which nodes hold the
+ * replicas of each Raft group. The settings also control when replicas are re-created. {@code
+ * reference.conf} documents each of them under {@code pekko-raft.placement}.
  *
  * @param nodeName the name by which operators identify this node
  * @param zone the zone of this node, or an empty string if no zone is configured

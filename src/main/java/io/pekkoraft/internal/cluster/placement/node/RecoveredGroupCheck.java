@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * running. {@link OwnDataDir} consults this class before it starts peers. Not thread-safe.
  *
  * <p>A recovery continues a group from one surviving replica, the founding member, under a new
- * group id. The placement table records this as a new {@link RecoveryGeneration}. The node with the
- * founding member {@linkplain ReplicaRebuild rebuilds} that replica as the only voter of the new
- * group. All other replicas of the old group are outdated. Their nodes delete them before starting
- * a new peer of the group, but not until the new group has a leader, because they may be the last
- * copies of the data.
+ * group id. The placement table, which lists the data directories that hold each group's replicas,
+ * records this as a new {@link RecoveryGeneration}. The node with the founding member {@linkplain
+ * ReplicaRebuild rebuilds} that replica as the only voter of the new group. All other replicas of
+ * the old group are outdated. Their nodes delete them before starting a new peer of the group, but
+ * not until the new group has a leader, because they may be the last copies of the data.
  *
  * <p>The group id in a replica's journal shows whether the replica has been converted already, so
  * after a crash the step is simply repeated. The same mechanism also bootstraps a new machine group
@@ -135,15 +135,15 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Returns true if the target of a replica move may erase a journal that does not belong to the
-   * current group, and then start, although that group has no leader. If the group has lost its
-   * quorum, the next recovery needs the status of this peer, so waiting for a leader would block
-   * that recovery forever.
+   * Returns true if the target of a replica move (the new peer to which a replica is being moved)
+   * may erase a Raft journal that does not belong to the current group, and then start, although
+   * that group has no leader. If the group has lost its quorum, the next recovery needs the status
+   * of this peer, so waiting for a leader would block that recovery forever.
    *
    * <p>Erasing is safe in two cases. A peer that has never joined a group has no data, even if an
    * earlier start has stored its identity. An outdated replica is no longer needed once the current
-   * group has completed a move, which the table records by setting the founding member's number to
-   * 0.
+   * group has completed a move, which the table records by setting the founding member's data
+   * directory number in the {@link RecoveryGeneration} to 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {

@@ -50,8 +50,9 @@ record ReplicaRebuild(
    * Writes the snapshot, and returns the journal event that puts the rebuild into effect once the
    * caller has written it. This method blocks.
    *
-   * @param table the placement table, which becomes the snapshot's state if the rebuilt group is
-   *     the placement group
+   * @param table the placement table, which records where each group has its replicas. It becomes
+   *     the snapshot's state if the rebuilt group is the placement group, which replicates that
+   *     table
    * @param machine creates the state machine if the rebuilt group is any other group
    */
   Compacted prepare(
@@ -81,7 +82,7 @@ record ReplicaRebuild(
   /**
    * Applies the replica's whole log to the state machine. This includes the entries after the
    * replica's commit index, because a lost leader may have committed them. If the replica's
-   * checkpoint cannot be loaded, the method logs a warning and applies nothing.
+   * snapshot cannot be loaded, the method logs a warning and applies nothing.
    */
   private void applyWholeLog(
       Recovered journal, SnapshotStorage snapshots, StateMachine<?> machine) {

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 
 /**
  * Holds the placement table that this node has saved in its data directory, together with the list
- * of <em>removed peers</em>. A removed peer is a peer that an earlier table assigned to this
- * directory, that the current table does not, and whose data may still exist. {@link OwnDataDir}
- * deletes that data later.
+ * of <em>removed peers</em>. The table records which data directories hold the peers of each Raft
+ * group. A removed peer is a peer that an earlier table assigned to this directory, that the
+ * current table does not, and whose data may still exist. {@link OwnDataDir} deletes that data
+ * later.
  *
  * <p>The table and the list are saved in one atomic write, so that a crash cannot make the node
  * forget data that it still has to delete. Not thread-safe.

@@ -20,8 +20,8 @@ final class DataDirLoad {
 
   /**
    * The number of replicas that this data directory will have after the planned moves. A replica of
-   * the placement group ({@link PlacementTable#GROUP}) is not counted, because it needs hardly any
-   * resources.
+   * the placement group ({@link PlacementTable#GROUP}, the Raft group that records where all
+   * replicas are) is not counted, because it needs hardly any resources.
    */
   int replicas;
 

@@ -22,7 +22,8 @@ public record MachineHosts(Map<Integer, Report> byDataDir) {
   /**
    * The machines that one node has reported as initialized.
    *
-   * @param tableVersion the version of the placement table that the node had when it reported
+   * @param tableVersion the version of the placement table (the record of where each group has its
+   *     replicas) that the node had when it reported
    */
   public record Report(long tableVersion, Set<String> machines) {}
 

@@ -21,10 +21,10 @@ import java.util.TreeSet;
  * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
  * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the
  * same way as a group that was recovered after a loss of quorum. A single founding member starts
- * under a new group id from the placement table, at a high log index and term that {@code NewStart}
- * chooses, and ordinary moves then add the other replicas. As a result, the group's fencing tokens
- * are higher than those of any earlier group with the same name, and a leftover replica of such a
- * group can be recognized by its group id.
+ * under a new group id from the placement table (the record of where each group has its replicas),
+ * at a high log index and term that {@code NewStart} chooses, and ordinary moves then add the other
+ * replicas. As a result, the group's fencing tokens are higher than those of any earlier group with
+ * the same name, and a leftover replica of such a group can be recognized by its group id.
  *
  * <p>The group serves requests only after it has acquired all its replicas. Until then it is
  * <em>forming</em> and has no data, so it is simply bootstrapped again if one of its nodes fails.

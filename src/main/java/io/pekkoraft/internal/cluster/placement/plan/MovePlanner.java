@@ -33,10 +33,12 @@ import java.util.function.Predicate;
  * exception is a replica on a <em>lost</em> directory, which has been unreachable for so long that
  * its replicas are re-created elsewhere.
  *
- * <p>If the event store has only one event group, the placement group (the Raft group that stores
- * the placement table) <em>follows</em> that group to the same directories. Otherwise the cluster
- * would depend on two different quorums, and the nodes that hold its data could lose their cluster
- * membership because other nodes have failed.
+ * <p>If the event store has only one event group (a Raft group that stores the journal's data), the
+ * placement group (the Raft group that stores the placement table) <em>follows</em> that group to
+ * the same directories. With the library's downing provider, nodes need the placement group's
+ * quorum to renew their permission to stay in the Pekko Cluster. If the two groups were on
+ * different nodes, the cluster would therefore depend on two different quorums, and the nodes that
+ * hold its data could lose their cluster membership because other nodes have failed.
  */
 final class MovePlanner {
   /**
@@ -60,8 +62,8 @@ final class MovePlanner {
 
   /**
    * Tests whether the data directory with a given number can run a replica of a given group. A
-   * replica of a machine group can run only where the application has initialized the group's state
-   * machine.
+   * replica of a machine group (a group that runs a state machine of the application) can run only
+   * where the application has initialized the group's state machine.
    */
   private final BiPredicate<String, Integer> canRun;
 

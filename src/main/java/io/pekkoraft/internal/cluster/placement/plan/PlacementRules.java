@@ -25,7 +25,9 @@ import java.util.stream.Stream;
  * has reported recently. Otherwise the directory is <em>away</em>. For example, when a node
  * crashes, its directory is away, but its replicas stay assigned to it, because the node may just
  * be restarting. After {@code lostAfter}, the directory is marked as <em>lost</em>, and moves are
- * planned that re-create its replicas on other nodes.
+ * planned that re-create its replicas on other nodes. A directory is <em>draining</em> while its
+ * replicas are being moved away so that its node can be removed, and <em>drained</em> once it has
+ * no replicas left.
  *
  * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
@@ -70,8 +72,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Creates the first placement table of a new cluster, and distributes the placement group and the
-   * event groups over the given data directories.
+   * Creates the first placement table of a new cluster, and distributes the placement group (the
+   * Raft group that stores the table) and the event groups over the given data directories.
    *
    * @param dataDirs the initial data directories, of which there must be at least {@code replicas}
    * @param groups the number of event groups, which are the Raft groups that store the journal's
@@ -170,9 +172,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns a table with an additional machine group that is being restored from a backup. Unlike a
-   * new machine group, which starts with one member, a restored group is bootstrapped on all its
-   * replicas at once and is immediately marked as serving.
+   * Returns a table with an additional machine group (a group that runs a state machine of the
+   * application) that is being restored from a backup. Unlike a new machine group, which starts
+   * with one member, a restored group is bootstrapped on all its replicas at once and is
+   * immediately marked as serving.
    */
   public static PlacementTable withRestoredMachine(PlacementTable table, String name) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();
@@ -208,8 +211,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
 
   /**
    * Returns an explanation for operators, in full sentences, of why a data directory has no
-   * replica. Returns empty if the directory is not up, is not present, or has a replica of any
-   * group other than the placement group.
+   * replica. Returns empty if the directory is draining or lost, is not present, or has a replica
+   * of any group other than the placement group.
    */
   public static Optional<String> whyNoReplica(
       PlacementTable table, int dataDir, Set<Integer> present) {

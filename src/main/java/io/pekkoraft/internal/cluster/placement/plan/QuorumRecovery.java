@@ -63,8 +63,8 @@ public record QuorumRecovery(
 
   /**
    * Returns a decision for each group that this recovery handles, which are the groups that can no
-   * longer elect a leader. A machine group with an unresponsive replica is left out if other groups
-   * can be recovered first.
+   * longer elect a leader. A machine group (a group that runs a state machine of the application)
+   * with an unresponsive replica is left out if other groups can be recovered first.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
    *     respond, or if no data directory is left

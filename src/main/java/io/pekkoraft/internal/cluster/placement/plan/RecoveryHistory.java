@@ -14,8 +14,8 @@ import java.util.TreeSet;
  * before the recovery, which must not run again.
  *
  * @param generations the current recovery generation of each group that has ever been recovered, by
- *     group name. Machine groups are bootstrapped by the same mechanism, so a new machine group
- *     also has an entry
+ *     group name. Machine groups, which run the application's own state machines, are bootstrapped
+ *     by the same mechanism, so a new machine group also has an entry
  * @param abandoned the ids of the data directories that a recovery has abandoned, and that must not
  *     be used again
  */
@@ -30,8 +30,8 @@ public record RecoveryHistory(
    *
    * @param groupId the id of the new group. Replicas with any other group id are outdated
    * @param founder the number of the data directory that bootstraps the new group from its replica.
-   *     It is set to 0 once the bootstrap is known to have succeeded, normally when a move has
-   *     added a replica, so that the group is never bootstrapped twice
+   *     It is set to 0 once the bootstrap is known to have succeeded, normally when a further
+   *     replica has been added to the group, so that the group is never bootstrapped twice
    */
   public record RecoveryGeneration(long groupId, int founder) {}
 

@@ -7,8 +7,9 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * A Lamport clock that holds the highest event store offset that this node has assigned, promised
- * or received from another node. An offset is the position of a write in the order of all writes of
- * the store.
+ * or received from another node. The event store is the replicated journal, and an offset is the
+ * position of a write in the order of all its writes. A promised offset is a watermark: a guarantee
+ * to readers that no further write of a Raft group will be assigned an offset at or below it.
  *
  * <p>Nodes attach the value to certain requests and responses (see {@code ClockedCalls}), and
  * {@code HybridClock} uses it as a lower bound for new offsets. A write that follows such a message

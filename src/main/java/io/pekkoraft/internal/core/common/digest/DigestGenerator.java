@@ -53,7 +53,9 @@ final class DigestGenerator extends GeneratorBase {
   /** Thrown when the content to be digested exceeds the maximum size. */
   static final class TooLargeException extends IOException {}
 
-  @SuppressWarnings("deprecation") // Jackson 2.14 does not have the replacement constructor.
+  // Use the deprecated constructor of the superclass, because Jackson 2.14 does not have its
+  // replacement.
+  @SuppressWarnings("deprecation")
   DigestGenerator(long maxSize) {
     super(0, null);
     remainingBytes = maxSize;

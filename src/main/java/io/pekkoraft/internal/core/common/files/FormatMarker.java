@@ -27,7 +27,8 @@ public record FormatMarker(int version, @Nullable Mode mode) {
 
   /**
    * A glob for the entries that show that a directory contains data: the files of the write-ahead
-   * log, of the event store and of the replica placement.
+   * log, of the event store (the replicated journal) and of the placement layer, which decides
+   * which nodes hold the replicas of each Raft group.
    */
   private static final String DATA = "{journal.manifest,*.segment,state,placement}";
 

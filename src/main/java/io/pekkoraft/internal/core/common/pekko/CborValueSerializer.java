@@ -52,8 +52,9 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   /**
    * A cache that maps each {@code jackson-cbor} mapper to the extended copy that this serializer
-   * uses. The nodes of a simulation share one original mapper, and without the cache, Jackson would
-   * analyze the application's classes again each time a node restarts.
+   * uses. The nodes of a simulation (a test that runs a whole cluster in one JVM) share one
+   * original mapper, and without the cache, Jackson would analyze the application's classes again
+   * each time a node restarts.
    */
   private static final Map<ObjectMapper, ObjectMapper> COPIES =
       Collections.synchronizedMap(new WeakHashMap<>());
@@ -128,7 +129,9 @@ public final class CborValueSerializer extends JacksonSerializer {
    * to read a snapshot.
    */
   @Override
-  @SuppressWarnings("deprecation") // The replacement, a builder, cannot modify an existing mapper.
+  // The deprecated Jackson method is needed, because its replacement, a builder, cannot modify an
+  // existing mapper.
+  @SuppressWarnings("deprecation")
   public Object fromBinary(byte[] bytes, String manifest) {
     if (bytes.length < LARGE_VALUE_BYTES) {
       return super.fromBinary(bytes, manifest);

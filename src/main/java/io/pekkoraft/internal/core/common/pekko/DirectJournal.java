@@ -37,8 +37,9 @@ public abstract class DirectJournal extends AsyncWriteJournal {
    *
    * <p>The replies to one actor must be sent in the order of its requests, because the actor
    * matches replies to its persist handlers by their order. Requests can overlap: the actor sends
-   * its next request as soon as it receives the first reply message, and a restarted actor treats a
-   * reply to its previous incarnation as that message.
+   * its next request as soon as it receives the first of the messages that answer its previous
+   * request. A restarted actor can mistake a reply to its previous incarnation for that first
+   * message, and then sends its next request while its own previous request is still in flight.
    */
   private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 

@@ -8,7 +8,8 @@ import java.util.List;
  * library-extensions} lists (the classic list and the typed list).
  *
  * <p>The extensions in these lists check a node's settings and start its replicas. If an
- * application replaced one of the lists, its cluster node would run without the event store.
+ * application replaced one of the lists, its cluster node would run without the event store, which
+ * holds the data of the library's replicated journal.
  */
 public final class LibraryExtensions {
   private LibraryExtensions() {}

@@ -18,8 +18,8 @@ import scala.Option;
  * neither wait for a permit nor count toward the limit.
  *
  * <p>Without this mailbox, a deadlock would be possible: recovering entities could hold all permits
- * while they wait for a replica of the event store, and the replica's peer would wait for a permit
- * to recover its log.
+ * while they wait for a replica of the event store (the Raft-replicated journal that holds their
+ * events), and the replica's Raft peer would wait for a permit to recover its log.
  */
 public final class RecoveryPermitMailbox implements MailboxType {
   /**

@@ -35,8 +35,8 @@ public final class IncludedConfigs {
   /**
    * Returns true if the application has included the cluster configuration but not the
    * configuration of the replicated journal. The result is false for an application that includes
-   * neither file, because such an application may still start the event store through {@code
-   * RaftStore}.
+   * neither file, because such an application may still start the event store, which holds the
+   * journal's data, through {@code RaftStore}.
    */
   public static boolean isWithoutJournal(Config config) {
     return hasCluster(config) && !hasPersistence(config);

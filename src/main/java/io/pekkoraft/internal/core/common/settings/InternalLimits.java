@@ -10,8 +10,8 @@ import java.util.function.BiFunction;
 
 /**
  * Limits of peers, clients and nodes that are not offered as settings, because no application
- * should have to change them. The simulator and the tests override them, so that short runs reach
- * the limits.
+ * should have to change them. The simulator (which runs whole clusters deterministically in one
+ * JVM) and the tests override them, so that short runs reach the limits.
  *
  * <p>A simulation accepts the limits among its ordinary settings (see {@link #allowedIn}). An actor
  * system reads them from a separate section, for example {@code
@@ -23,7 +23,7 @@ import java.util.function.BiFunction;
  * @param replication the limits for the messages in flight to a follower
  * @param quorumFirst whether a busy leader sends new entries immediately only to its fastest
  *     quorum, and sends them to the other voters with its heartbeats. If empty, only the groups of
- *     the event store do so
+ *     the event store (the replicated journal) do so
  * @param maxPendingCommands the maximum number of commands that a leader has accepted but not yet
  *     answered
  * @param maxPendingBytes the maximum total size of the commands that a leader has accepted but not
@@ -107,7 +107,10 @@ public record InternalLimits(
    */
   public static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The longest time for which a peer lets a subscriber's poll wait for new values. */
+  /**
+   * The longest time for which a peer lets a subscriber's poll wait for new values. Subscribers
+   * poll for the values that a state machine publishes as notifications.
+   */
   public static final Duration POLL_WAIT = Duration.ofSeconds(1);
 
   /** How long a client waits for a membership change, which includes the catch-up of new voters. */
@@ -260,9 +263,10 @@ public record InternalLimits(
    * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
    *     default is enough for 5 TiB a day
    * @param archiveScrubInterval how often the whole backup archive is read to detect corruption
-   * @param maxDiscardedCalls the maximum number of calls of a view's handler for one envelope that
-   *     are discarded because the handler read rows that were not loaded yet. The next call then
-   *     blocks its thread until the rows are loaded
+   * @param maxDiscardedCalls a limit for the handler of a view, which updates the rows of a read
+   *     model for each event envelope. A call of the handler is discarded and repeated if it reads
+   *     rows that are not loaded yet. After this number of discarded calls for one envelope, the
+   *     next call blocks its thread until the rows are loaded
    */
   public record NodeLimits(
       int walSegmentBytes,

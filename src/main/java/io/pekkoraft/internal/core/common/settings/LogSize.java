@@ -6,9 +6,10 @@ import com.typesafe.config.ConfigValueFactory;
 /**
  * The two size limits of a peer's log whose settings accept the value {@code auto}.
  *
- * <p>For most groups, {@code auto} stands for a default size per group. The groups of the event
- * store divide a larger amount among themselves instead, because the fewer groups there are, the
- * more of the store's writes each group receives.
+ * <p>For most groups, {@code auto} stands for a default size per group. The Raft groups of the
+ * event store (the replicated journal, whose entities are spread over these groups) divide a larger
+ * amount among themselves instead, because the fewer groups there are, the more of the store's
+ * writes each group receives.
  */
 public enum LogSize {
   /**

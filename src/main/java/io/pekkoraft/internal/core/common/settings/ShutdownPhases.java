@@ -11,8 +11,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Only Pekko's predefined phases are used. Adding a phase would require changing one of Pekko's
  * configuration lists, and the application or the order of the class path could undo that change.
  *
- * @param lastUpload the phase for the last upload to the backup archive, in which the application
- *     has stopped but the groups still have their quorums; empty if there is no such phase
+ * @param lastUpload the phase for the node's final upload of recent writes to the archive (the
+ *     cluster's continuous backup). In this phase, the application has stopped but the groups still
+ *     have their quorums; empty if there is no such phase
  */
 public record ShutdownPhases(
     Optional<String> lastUpload, String transferLeadership, String announceLeaving) {

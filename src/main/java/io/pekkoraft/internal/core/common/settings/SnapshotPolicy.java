@@ -128,8 +128,8 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * <p>All peers apply the same entries. With equal intervals, they would all write their snapshots
    * at the same time, and no quorum would run at full speed. Each voter therefore has a different
    * factor: three voters use 1, 0.79 and 0.63. The ratios are irrational, so peers that have once
-   * taken a snapshot together, for example after a new version, do not stay in step. A learner uses
-   * the factor 1.
+   * taken a snapshot together, for example because a new version of the state machine took effect,
+   * do not stay in step. A learner uses the factor 1.
    */
   public static double intervalFactor(PeerId peer, Collection<PeerId> voters) {
     if (!voters.contains(peer)) {

@@ -16,9 +16,10 @@ import java.util.function.Function;
  * is due. A {@link JobActor} runs the steps and owns the job's fields, whereas a unit test simply
  * calls {@link #step}.
  *
- * <p>For example, an erasure job is in the state "waiting for the archive". Its step checks the
- * archive's backlog, and either returns {@code Next.after(1 s)} or enters the state "rewriting the
- * files".
+ * <p>For example, an erasure job, which removes the bytes of deleted data from the node's files, is
+ * in the state "waiting for the archive". Its step checks which writes have not been uploaded to
+ * the archive (the continuous backup) yet, and either returns {@code Next.after(1 s)} or enters the
+ * state "rewriting the files".
  */
 public interface BackgroundJob {
   /**

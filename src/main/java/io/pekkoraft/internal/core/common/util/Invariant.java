@@ -12,11 +12,12 @@ import java.util.Locale;
  *
  * <ul>
  *   <li>A Raft peer stops and recovers from its journal.
- *   <li>The embedded journal fails all pending writes and reads its files again.
- *   <li>The writer of an event group (the actor that validates the group's write requests and
- *       proposes them) discards its session and its queue, and registers as the writer again with a
- *       {@code BeginEpoch} command.
- *   <li>A replica stops its peer and reopens its database.
+ *   <li>The embedded journal (the write-ahead log of a node's peers) fails all pending writes and
+ *       reads its files again.
+ *   <li>The writer of an event group (a Raft group that stores a share of the persistent entities)
+ *       is the actor that validates the group's write requests and proposes them. It discards its
+ *       session and its queue, and registers as the writer again with a {@code BeginEpoch} command.
+ *   <li>A replica of an event group stops its peer and reopens its RocksDB database.
  * </ul>
  *
  * <p>A checked condition must therefore hold for <em>every</em> input. A malformed message, a

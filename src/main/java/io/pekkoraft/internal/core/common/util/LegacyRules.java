@@ -6,12 +6,12 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.Call;
  * Signals to the public API that a command handler is replaying a command that release 0.3.0
  * accepted, so that the API applies the validation rules of that release.
  *
- * <p>In 0.3.0, {@code thenStartTimer} threw an exception for a negative delay, and the caller was
- * informed that its command had no effect. The command is still in the log. If the replay accepted
- * the delay, the command would take effect after all. Rejecting the effect after the handler has
- * returned would not be equivalent, because a handler may catch the exception. {@code
- * thenStartTimer} has no access to the command's context, so the flag is stored in a thread-local
- * variable.
+ * <p>The current release accepts a negative delay in {@code thenStartTimer}. In 0.3.0, that method
+ * threw an exception for such a delay, and the caller was informed that its command had no effect.
+ * The command is still in the log. If the replay accepted the delay, the command would take effect
+ * after all. Rejecting the effect after the handler has returned would not be equivalent, because a
+ * handler may catch the exception. {@code thenStartTimer} has no access to the command's context,
+ * so the flag is stored in a thread-local variable.
  */
 public final class LegacyRules {
   private static final ThreadLocal<Boolean> IN_EFFECT = new ThreadLocal<>();

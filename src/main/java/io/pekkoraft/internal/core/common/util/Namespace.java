@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.common.util;
 
 /**
  * A namespace separates the data of several persistence plugin configurations that share the same
- * event store.
+ * event store (the replicated storage behind this library's Pekko Persistence plugins).
  *
  * <p>The application uses a <em>local</em> name for each persistence id, entity type and tag, such
  * as {@code Cart|1}. The store uses the <em>qualified</em> name, which is {@code @b:Cart|1} in the
@@ -16,8 +16,9 @@ public record Namespace(String name) {
   public static final Namespace DEFAULT = new Namespace("");
 
   /**
-   * The reserved namespace in which the migration tool stores a durable state for each namespace
-   * whose import has not finished. {@link #named} rejects this name, so applications cannot use it.
+   * The reserved namespace in which the migration tool, which imports data from another journal,
+   * stores a durable state for each namespace whose import has not finished. {@link #named} rejects
+   * this name, so applications cannot use it.
    */
   public static final Namespace MIGRATION_MARKS = new Namespace("pekko-raft-migration");
 

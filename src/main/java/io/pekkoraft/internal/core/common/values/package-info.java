@@ -4,6 +4,6 @@
  * RecordJson} writes and reads these and other records as JSON.
  *
  * <p>The package also contains {@code KeyType} and {@code ValueType}, which encode the keys and
- * index values of views.
+ * index values of views (read models that the library maintains in its event store).
  */
 package io.pekkoraft.internal.core.common.values;

@@ -115,8 +115,9 @@ final class ClientCommands {
   /** Fails the commands that have timed out while waiting in the queue. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
-    // Check only the head of the queue, because the oldest command times out first. The exception
-    // is a command whose deadline was extended to wait for the group's first leader.
+    // Check only the head of the queue, because the oldest command normally times out first. If the
+    // deadline of that command was extended to wait for the group's first leader, a later command
+    // may be failed after its own deadline.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }

@@ -109,7 +109,8 @@ final class CommandSequence {
 
   /**
    * Returns the serial number to include in the next attempt to send a command. The serial number
-   * contains the current {@link #lowestUnanswered}, so it may differ between attempts.
+   * combines the session id, the command's sequence number and the current {@link
+   * #lowestUnanswered}, so it may differ between attempts.
    */
   SerialNumber serialNumber(long sequence) {
     return new SerialNumber(session, sequence, lowestUnanswered());

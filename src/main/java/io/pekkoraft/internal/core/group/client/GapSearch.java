@@ -10,7 +10,8 @@ import java.util.TreeSet;
 
 /**
  * Tracks the search of a {@link SubscriberActor} for a peer that can continue the subscription,
- * after one peer has reported that it cannot.
+ * after one peer has reported that it cannot. A subscription delivers the values that a group's
+ * state machine publishes while it applies commands.
  *
  * <p>Each peer has its own buffer of published values. For example, a peer that has restarted from
  * a snapshot is missing values that the other peers still have. The subscriber therefore asks every

@@ -10,7 +10,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses the peer that a {@link SubscriberActor} polls for notifications.
+ * Chooses the peer that a {@link SubscriberActor} polls for notifications, which contain the values
+ * that a group's state machine publishes while it applies commands.
  *
  * <p>The leader is preferred, because a follower may learn of a commit only with the next
  * heartbeat. Any peer can serve a subscription, however, so a subscriber that cannot reach the

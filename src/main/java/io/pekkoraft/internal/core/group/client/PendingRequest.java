@@ -153,8 +153,8 @@ public final class PendingRequest<A> {
 
   /**
    * Creates a request for a service that runs on the leader's node, such as the actor that writes
-   * to a group of the event store. The request is sent by calling {@code attempt}, and has the
-   * policy {@link Retry#AT_MOST_ONCE}.
+   * to a group of the event store (this library's replicated Pekko Persistence journal). The
+   * request is sent by calling {@code attempt}, and has the policy {@link Retry#AT_MOST_ONCE}.
    *
    * @param deadline the time at which the request times out
    */

@@ -178,8 +178,9 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onTick() {
-    // commands.tick() must run first. A command that times out reports why no session could be
-    // opened, and requests.tick() may discard that reason.
+    // commands.tick() must run first. A command that times out reports the error with which the
+    // request to open a session was last rejected. requests.tick() may time out that request, and
+    // the error would then be lost.
     commands.tick();
     requests.tick();
     commands.sendDue();

@@ -296,8 +296,10 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       hasDemand = false;
       listener.received(notifications);
     } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
-      // An empty page proves that the subscriber's group still exists. It does not stop a search
-      // for discarded values, because this peer may simply not have applied those commands yet.
+      // This search started because a peer reported that it belongs to another group. An empty page
+      // proves that the subscriber's group still exists, so stop the search. In contrast, an empty
+      // page does not stop a search for values that a peer has discarded, because the answering
+      // peer may simply not have applied those commands yet.
       endSearch();
     }
   }

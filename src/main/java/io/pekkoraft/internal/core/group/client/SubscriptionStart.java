@@ -9,7 +9,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The parameters with which a {@link SubscriberActor} opens a subscription to a group's
- * notifications.
+ * notifications, which contain the values that the state machine publishes while it applies
+ * commands.
  *
  * @param after the log index after which notifications are delivered, or empty to start at the
  *     group's current index
@@ -20,8 +21,9 @@ public record SubscriptionStart(
     Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
   /**
    * Creates the parameters with the configured timeout. A subscription that starts at the current
-   * index delays this actor system's commands to the group until it is open, so it uses the timeout
-   * of an ordinary client request instead of the timeout for notifications.
+   * index delays this actor system's commands to the group until it is open, so that the subscriber
+   * does not miss the values that those commands publish. Such a subscription therefore uses the
+   * timeout of an ordinary client request instead of the timeout for notifications.
    */
   public static SubscriptionStart of(
       Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {

@@ -99,8 +99,8 @@ public final class FollowerReads {
   /**
    * Requests a read index periodically, even if no read is waiting. If the peer later loses its
    * leader, it then knows how old its state is, and can still answer reads that accept a stale
-   * state. Peers of the event store, which keep their data on disk, skip these requests, because
-   * the event store has no stale reads.
+   * state. Peers of the event store (this library's replicated Pekko Persistence journal), which
+   * keep their data on disk, skip these requests, because the event store has no stale reads.
    */
   private void refresh(AppendEntries message) {
     var interval = context.settings().limits().readIndexRefresh();

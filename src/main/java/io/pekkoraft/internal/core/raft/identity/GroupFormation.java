@@ -273,9 +273,11 @@ public final class GroupFormation {
   }
 
   /**
-   * Chooses the id of the group that this peer bootstraps. The id is normally a random odd number.
-   * If the group replaces a deleted group, or if its state machine issues fencing tokens, the id
-   * also determines the group's first term and index (see {@link NewStart}).
+   * Chooses the id of the group that this peer bootstraps. The id is normally a random odd number,
+   * because an even id encodes the index at which its group starts. If the group replaces a deleted
+   * group, or if its state machine issues fencing tokens (terms or indexes that must keep
+   * increasing even if the group is replaced), the id is even and determines the group's first term
+   * and index (see {@link NewStart}).
    *
    * <p>A group that replaces a deleted group must not reuse that group's terms and indexes. This
    * peer may be running on a new node or a new disk, so it also considers the deleted groups that

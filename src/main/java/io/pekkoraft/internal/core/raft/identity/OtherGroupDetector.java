@@ -131,9 +131,10 @@ public final class OtherGroupDetector {
 
   /**
    * Returns whether this peer's node has probably been started with the wrong data directory. This
-   * is assumed if the peer is the only voter of a group whose founding members differ from the
-   * configured founding members, and the leader of another group has recently been replicating to
-   * it. Such a peer must not lead, because its clients expect the other group.
+   * is assumed if the peer is the only voter of a group whose founding members (its initial peers)
+   * differ from the founding members that this peer is now configured with, and the leader of
+   * another group has recently been replicating to it. Such a peer must not lead, because its
+   * clients expect the other group.
    */
   public boolean isExpectedByOtherGroup() {
     return recentOtherLeader().isPresent();

@@ -70,7 +70,8 @@ public final class CommandAdmission {
   /**
    * Checks the conditions that do not depend on the command: no leadership transfer is in progress,
    * the leader can apply its log, the node is open for writes, and the memory limits are not
-   * exceeded.
+   * exceeded. A node is closed for writes so that another cluster can take over, for example in a
+   * planned failover.
    *
    * @param successor the target of the current leadership transfer; empty if no transfer is in
    *     progress
@@ -153,8 +154,9 @@ public final class CommandAdmission {
   /**
    * Rejects a command if the state machine's pending timers, which every peer keeps in memory,
    * exceed their total size limit. The leader checks this limit before it appends the command. The
-   * size depends on the serializers, so it must not decide the outcome of a command that is already
-   * in the log.
+   * limit cannot be checked when the command is applied, because the size depends on the
+   * serializers. The peers might compute different sizes, and so reach different outcomes for the
+   * same command.
    */
   private void requireCapacityForTimers() {
     var timers = applier.runtime().timers();

@@ -22,10 +22,11 @@ import org.slf4j.event.Level;
 
 /**
  * Tracks a leader's followers: how much of the log each follower has ({@link Progress}), which
- * {@linkplain HeartbeatRounds heartbeat round} it has answered, and when. The leader uses this
- * information to commit entries, to confirm reads, and to detect that it has lost its quorum.
- * Learners count as followers, and so do peers that are being added or notified of their removal.
- * This class sends no messages.
+ * {@linkplain HeartbeatRounds heartbeat round} it has answered, and when. A heartbeat round is a
+ * set of messages that carry the same number, which the followers return in their replies. The
+ * leader uses this information to commit entries, to confirm reads, and to detect that it has lost
+ * its quorum. Learners count as followers, and so do peers that are being added or notified of
+ * their removal. This class sends no messages.
  *
  * <p>A follower's <em>silence</em> is the time since it last answered a new heartbeat round.
  * Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while the

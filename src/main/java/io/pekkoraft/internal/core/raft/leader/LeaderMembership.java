@@ -78,8 +78,8 @@ public final class LeaderMembership implements KnownPeers {
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
   /**
-   * The first heartbeat round after the change was requested. New voters must answer this round or
-   * a later one.
+   * The number of the first heartbeat round (a set of heartbeats that carry the same number) after
+   * the change was requested. New voters must answer this round or a later one.
    */
   private long requiredRound;
 
@@ -111,8 +111,8 @@ public final class LeaderMembership implements KnownPeers {
     this.electedAtNanos = context.nanoTime();
     knownIncarnations.put(state.id(), state.incarnation());
     // Notify the peers that the latest change removed, because the previous leader may not have
-    // done so. Skip replicas that the placement driver has moved away, because their nodes delete
-    // them and they would not answer.
+    // done so. Skip peers that were moved away by the placement driver (which assigns peers to
+    // cluster nodes), because their nodes delete them and they would not answer.
     state.membership().removedPeers().stream()
         .filter(removed -> !removed.equals(state.id()) && !context.isMoving(removed))
         .forEach(this::notifyRemovedPeer);

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 
 /**
  * Decides which log entries the journals of a group retain although a snapshot already includes
- * them. An entry is retained, up to the size limit {@code keep-size}, while any peer is still
- * missing it. A peer that was down briefly can then catch up from the log instead of receiving a
- * whole snapshot.
+ * them. Each peer has a journal, in which it stores its log on disk. An entry is retained, up to
+ * the size limit {@code keep-size}, while any peer is still missing it. A peer that was down
+ * briefly can then catch up from the log instead of receiving a whole snapshot.
  *
  * <p>The followers retain these entries too, because one of them may be the leader when the lagging
  * peer returns. The leader sends them {@link ReleaseLog} once all peers have stored the entries.
@@ -67,7 +67,9 @@ final class LeaderRetention {
    * Makes the journal retain the entries after the current snapshot until {@code follower} has
    * caught up with the leader's in-memory log. Nothing is pinned if the snapshot fits into one
    * chunk and no on-disk data has to be copied, because sending another such snapshot costs less
-   * than retaining entries beyond {@code keep-size}.
+   * than retaining entries beyond {@code keep-size}. On-disk data belongs to a state machine that
+   * keeps its data outside its snapshots, so that the follower may have to copy the data from
+   * another node.
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {

@@ -36,11 +36,11 @@ import org.slf4j.event.Level;
  * follower has at most one snapshot transfer at a time. The snapshot is sent in chunks, which the
  * {@code SnapshotReader} actor reads from disk.
  *
- * <p>If the state machine keeps its data on disk, as the event store does, the snapshot does not
- * contain that data. The follower may then have to <em>copy</em> the data from another node before
- * it can install a snapshot. This class takes no part in the copy. It only keeps offering the
- * leader's newest snapshot, so the leader does not have to retain its log for the whole duration of
- * the copy.
+ * <p>If the state machine keeps its data on disk, as the event store (this library's replicated
+ * Pekko Persistence journal) does, the snapshot does not contain that data. The follower may then
+ * have to <em>copy</em> the data from another node before it can install a snapshot. This class
+ * takes no part in the copy. It only keeps offering the leader's newest snapshot, so the leader
+ * does not have to retain its log for the whole duration of the copy.
  */
 public final class LeaderSnapshots {
   private final PeerContext context;

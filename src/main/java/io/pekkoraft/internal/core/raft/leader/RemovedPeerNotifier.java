@@ -16,8 +16,8 @@ final class RemovedPeerNotifier {
   private int heartbeatsLeft;
 
   /**
-   * The heartbeat round in which the leader learned that the removal is committed; empty until
-   * then.
+   * The number of the heartbeat round (a set of heartbeats that carry the same number) in which the
+   * leader learned that the removal is committed; empty until then.
    */
   private OptionalLong committedInRound = OptionalLong.empty();
 

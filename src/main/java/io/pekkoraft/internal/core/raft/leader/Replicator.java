@@ -35,9 +35,10 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
  *
  * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
  * no longer in memory receives entries that are read from the journal, or a snapshot ({@link
- * FollowerCatchUp}). Second, the busy leader of an event store group may <em>defer</em> its slowest
- * followers: they receive new entries only with the next heartbeat, and so write fewer and larger
- * batches ({@link QuorumFirst}). Deferring only delays messages, so it does not affect safety.
+ * FollowerCatchUp}). Second, the busy leader of a group of the event store (this library's
+ * replicated Pekko Persistence journal) may <em>defer</em> its slowest followers: they receive new
+ * entries only with the next heartbeat, and so write fewer and larger batches ({@link
+ * QuorumFirst}). Deferring only delays messages, so it does not affect safety.
  */
 public final class Replicator {
   private final PeerContext context;
@@ -62,7 +63,8 @@ public final class Replicator {
 
   /**
    * The group's elapsed time, in milliseconds, in the last entry timestamp that this leader has
-   * appended; -1 before the leader's first entry.
+   * appended; -1 before the leader's first entry. The elapsed time is the time that the group's
+   * leaders have measured with their monotonic clocks.
    */
   private long lastStampMillis = -1;
 

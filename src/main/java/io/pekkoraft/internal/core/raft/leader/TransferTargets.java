@@ -17,6 +17,10 @@ import java.util.function.Supplier;
  * target was specified. The choice depends on the reason for the transfer. A leader that has to
  * give up leadership needs the {@linkplain #best voter that is best able to take over}, whereas the
  * configured leader priorities name a {@linkplain #preferredIfDue preferred leader}.
+ *
+ * <p>The leader's <em>features</em> can object to a peer. A feature ({@link PeerFeature}) is
+ * functionality beyond the Raft paper, such as checking the state machine versions of the
+ * followers.
  */
 public final class TransferTargets {
   private final PeerState state;

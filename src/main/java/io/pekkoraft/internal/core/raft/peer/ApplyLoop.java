@@ -47,8 +47,10 @@ public final class ApplyLoop {
 
   /**
    * Records the commit index that the leader has announced, which determines the {@link
-   * #catchUpTarget()}. A small lag normally does not move the target. If this peer's disk is full,
-   * any lag moves the target, because the lag will persist.
+   * #catchUpTarget()}: the index that this peer has to apply before its status reports it as caught
+   * up. The target is the first announced commit index, and moves to a later commit index only if
+   * this peer lags far behind, because a healthy follower usually lags a little. If this peer's
+   * disk is full, any lag moves the target, because the lag will persist.
    */
   public void recordLeaderCommit(LogIndex committed) {
     var lag = committed.value() - applier.lastApplied().value();

@@ -41,8 +41,8 @@ public final class LeasePromise {
 
   /**
    * Extends the promise so that it lasts at least {@code nanos} nanoseconds from now. The duration
-   * is stored in the journal if it is longer than the stored duration, or if it is shorter and no
-   * longer promise is still in force.
+   * is stored in the journal if it is longer than the stored duration. A shorter duration is stored
+   * only if no earlier promise lasts beyond this one.
    */
   public void give(long nanos) {
     var now = nanoTime.getAsLong();

@@ -68,8 +68,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the data that the state machine keeps on disk, as the event store does, or empty if the
-   * whole state is in memory. See {@link PeerSetup#diskState}.
+   * Returns the data that the state machine keeps on disk, as the event store (this library's
+   * replicated Pekko Persistence journal) does, or empty if the whole state is in memory. See
+   * {@link PeerSetup#diskState}.
    */
   public Optional<DiskState> diskState() {
     return setup.diskState();
@@ -92,8 +93,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the reason why this node is closed for writes, or empty if it is open. On a closed
-   * node, a leader appends no commands and fires no timers.
+   * Returns the reason why this node is closed for writes, or empty if it is open. A node is closed
+   * so that another cluster can take over, for example in a planned failover. On a closed node, a
+   * leader appends no commands and fires no timers.
    */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();

@@ -71,6 +71,7 @@ public record PeerSetup(
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
    * @param whyClosed supplies the reason why the node is closed for writes, or empty if it is open.
+   *     A node is closed so that another cluster can take over, for example in a planned failover.
    *     On a closed node, a leader appends no commands and fires no timers
    * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
    */

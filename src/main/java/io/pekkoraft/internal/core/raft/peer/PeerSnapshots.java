@@ -199,9 +199,11 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Returns whether a restart would replay entries under rules that are no longer in effect,
-   * because the state machine's version, for example, was raised after the last snapshot. The peer
-   * then takes a snapshot at once, so that the next release can remove the code for the old rules.
+   * Returns whether a restart would replay entries under rules that are no longer in effect, for
+   * example because the state machine's version was raised after the last snapshot. The version
+   * selects the rules by which commands are applied. The peer then takes a snapshot at once, so
+   * that it never has to replay those entries and the next release can remove the code for the old
+   * rules.
    */
   private boolean needsFormerRules() {
     return applier.rulesChangedAt().isAfter(lastIncludedIndex());
@@ -257,7 +259,7 @@ public final class PeerSnapshots {
    * Starts to take a snapshot outside the regular schedule, for example because a follower needs a
    * snapshot and the one in effect is unreadable or too old. Does nothing if the entry at {@code
    * index} is not applied yet, a snapshot is already being taken, the last attempt failed recently,
-   * or a command is being skipped.
+   * or a command is being skipped (an operator has asked the group not to apply it).
    *
    * @param index the index of an entry that the snapshot must include
    * @return true if the peer has started to take the new snapshot

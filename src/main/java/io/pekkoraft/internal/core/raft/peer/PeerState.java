@@ -100,7 +100,8 @@ public final class PeerState {
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {
-          // The snapshot already includes the earlier entries.
+          // Skip the committed entries, because the configuration taken from the snapshot already
+          // includes them.
           if (index.isAfter(log.committed())) {
             configurationAppended(index, entry);
           }
@@ -319,8 +320,8 @@ public final class PeerState {
   }
 
   /**
-   * Advances the commit index to {@code index}, and publishes an event if this commits the latest
-   * configuration.
+   * Advances the commit index to {@code index}. If this commits the latest configuration, publishes
+   * a {@code RaftEvent} for monitoring.
    *
    * @return true if the commit index has changed
    */

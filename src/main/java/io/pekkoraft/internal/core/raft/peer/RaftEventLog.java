@@ -98,8 +98,8 @@ public final class RaftEventLog {
   /**
    * Returns the log level for ordinary changes, such as a new leader. The level is DEBUG if the
    * state machine implements {@link OnDiskStateMachine}, and INFO otherwise. DEBUG is intended for
-   * the groups of the event store, because a node runs many of these groups and logs a summary
-   * instead.
+   * the groups of the event store (the library's replicated storage for Pekko Persistence), because
+   * a node runs many of these groups and logs a summary instead.
    */
   Level levelOfChanges() {
     return setup.machine() instanceof OnDiskStateMachine ? Level.DEBUG : Level.INFO;

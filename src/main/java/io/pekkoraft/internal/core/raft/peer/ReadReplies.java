@@ -65,7 +65,8 @@ public final class ReadReplies {
   }
 
   public void answer(ReadRequest<?> read) {
-    @SuppressWarnings("unchecked") // The recipient is only sent the result of its own query.
+    // The cast is safe, because the recipient is only sent the result of its own query.
+    @SuppressWarnings("unchecked")
     var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
     try {
       requireExistingIndex(read.consistency());
@@ -79,7 +80,9 @@ public final class ReadReplies {
   }
 
   /**
-   * Rejects an {@code AtLeast} read whose index the group has not committed.
+   * Rejects an {@code AtLeast} read whose index the group has not committed. Such a read asks for a
+   * state that includes at least a given log index, which the client usually has from an earlier
+   * result.
    *
    * <p>If this peer had not applied the requested index when the read arrived, the read has already
    * waited for the ReadIndex protocol (thesis §6.4). After that wait, this peer has applied every

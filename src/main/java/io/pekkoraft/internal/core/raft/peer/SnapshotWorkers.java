@@ -11,8 +11,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The child actors of a peer that read and write snapshots. These actors perform blocking I/O, so
- * they run on a separate dispatcher.
+ * The child actors of a peer (one member of a Raft group) that read and write snapshots. These
+ * actors perform blocking I/O, so they run on a separate dispatcher.
  *
  * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
  */
@@ -25,7 +25,8 @@ public record SnapshotWorkers(
     var self = context.getSelf();
     var storage = setup.environment().snapshots();
     var dispatcher = RaftDispatchers.SNAPSHOTS;
-    @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
+    // The cast is safe, because the format matches the type of the state machine's state.
+    @SuppressWarnings("unchecked")
     var format = (SnapshotFormat<Object>) setup.format();
     var peerName = setup.group() + "/" + setup.id();
     var writer =

@@ -8,8 +8,9 @@ import java.util.Set;
 
 /**
  * A peer's interface to the data that its state machine keeps on disk, outside the in-memory state
- * object. For example, a replica of the event store keeps its events in a RocksDB database. An
- * instance serves one peer from the time the peer starts until it stops.
+ * object. For example, a replica of the event store (the library's replicated storage for Pekko
+ * Persistence) keeps its events in a RocksDB database. An instance serves one peer from the time
+ * the peer starts until it stops.
  *
  * <p>A snapshot of such a state machine contains only the state object, and guarantees that the
  * data on disk is at least as recent as that object. A follower therefore cannot install a leader's

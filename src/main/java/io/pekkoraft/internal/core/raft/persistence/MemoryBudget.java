@@ -48,12 +48,15 @@ public final class MemoryBudget implements Extension {
           system -> of(system.settings().config(), Runtime.getRuntime().maxMemory()));
 
   /**
-   * The fractions of the budget that the event store uses for its caches and queues. For example, a
-   * share with the divisor 8 is an eighth of the budget.
+   * The fractions of the budget that the event store (the library's replicated storage for Pekko
+   * Persistence) uses for its caches and queues. For example, a share with the divisor 8 is an
+   * eighth of the budget.
    *
    * <p>The event store can use this memory because its Raft logs need little heap: they unload
-   * entries that have been applied. The unloaded entries still count in {@link #used}, because a
-   * restarted peer loads them again. That happens before the caches and queues have filled.
+   * entries that have been applied, which means that the entries are removed from memory but stay
+   * on disk. The unloaded entries still count in {@link #used}, because a restarted peer loads them
+   * again. The caches and queues have not filled yet at that time, so the reloaded entries do not
+   * compete with them for memory.
    */
   public enum Share {
     /**

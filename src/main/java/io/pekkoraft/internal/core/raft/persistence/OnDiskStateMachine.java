@@ -6,8 +6,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * A state machine that may keep data on disk, outside its in-memory state object (thesis §5.2), as
- * the replicas of the event store do. The peer uses this interface to obtain the {@link DiskState}
- * through which it coordinates that data with its snapshots.
+ * the replicas of the event store (the library's replicated storage for Pekko Persistence) do. The
+ * peer uses this interface to obtain the {@link DiskState} through which it coordinates that data
+ * with its snapshots.
  */
 public interface OnDiskStateMachine {
   /**

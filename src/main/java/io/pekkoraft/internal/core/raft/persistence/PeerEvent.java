@@ -37,7 +37,8 @@ public sealed interface PeerEvent {
    * The peer has bootstrapped or joined the group {@code group}.
    *
    * @param initialConfiguration the initial configuration of the group if this peer is one of its
-   *     founding members, and {@link Configuration#NONE} otherwise
+   *     founding members (the peers with which the group is first started), and {@link
+   *     Configuration#NONE} otherwise
    */
   record GroupJoined(GroupId group, Configuration initialConfiguration) implements PeerEvent {}
 

@@ -284,10 +284,11 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     /**
-     * Appends the peer's current {@code Completeness} event to a write that contains {@code
-     * PeerCreated} or {@code Compacted}. A later replay may begin with such a write, and would
-     * otherwise not find the value. The initial value is not written, because a replay assumes it
-     * by default.
+     * Appends the peer's current {@code Completeness} event, which records whether the journal
+     * contains everything that the peer has acknowledged, to a write that contains {@code
+     * PeerCreated} or {@code Compacted}. Older events are eventually deleted, so a later replay may
+     * begin with such a write, and would otherwise not find the value. The initial value is not
+     * written, because a replay assumes it by default.
      */
     private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
       var completeness = state.completeness();

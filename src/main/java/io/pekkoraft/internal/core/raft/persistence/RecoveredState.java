@@ -123,8 +123,9 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
-      // Use CLOCK entries rather than no-ops. In a log written by release 0.3.0, a NO_OP entry
-      // would switch the commands after it from the rules of that release to the current rules.
+      // Use CLOCK entries rather than no-ops. Commands that release 0.3.0 of this library wrote
+      // must be applied by the rules of that release, and a NO_OP entry would switch the commands
+      // after it to the current rules.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));

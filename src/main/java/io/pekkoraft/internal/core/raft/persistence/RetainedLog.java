@@ -114,8 +114,9 @@ final class RetainedLog {
       lastCompaction = sequenceNr;
       compact(compacted.base());
     } else if (event instanceof GroupForced) {
-      // Do not send the stored entries to followers, because they contain the configurations of the
-      // former group.
+      // An operator has made this peer the only member of a new group. Do not send the stored
+      // entries to followers, because they contain the configurations of the group to which the
+      // peer belonged before.
       released = released.max(last);
     }
   }

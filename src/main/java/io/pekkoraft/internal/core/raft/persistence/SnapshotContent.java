@@ -50,9 +50,10 @@ public final class SnapshotContent {
    * a backup. The copy has the same state, timers and state machine version, but no client
    * sessions. The state is copied as bytes, so the application's classes are not needed.
    *
-   * @param restoredAt the index at which the restored group begins. Empty if the content includes
-   *     every command of the former group, in which case the copy keeps that group's {@code
-   *     restoredAt}
+   * @param restoredAt the index at which the restored group begins, from which the state machine
+   *     can tell that commands before that index may have been lost. Empty if the content includes
+   *     every command of the group that was backed up, in which case the copy keeps that group's
+   *     {@code restoredAt}
    */
   public static void copyAsRestored(InputStream in, Optional<LogIndex> restoredAt, OutputStream out)
       throws IOException {

@@ -84,7 +84,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    *
    * @param deletesOthers whether to delete all other snapshots after a successful load. False if
    *     the journal may have lost its most recent events, because those events may have referred to
-   *     a newer snapshot, which {@code recover --new-group} can still use
+   *     a newer snapshot. The operator's command {@code recover --new-group}, which lets a group
+   *     continue from one surviving peer, can still use that snapshot
    */
   public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 
@@ -384,8 +385,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
       var state = read(meta.id());
       if (diskState.isPresent()) {
-        // Flush the data that was copied from another node, because installing the snapshot
-        // guarantees that this data is durable.
+        // Flush the state machine's on-disk data, which is not part of the snapshot and was copied
+        // from another node (see DiskState), because installing the snapshot guarantees that this
+        // data is durable.
         diskState.get().flush();
       }
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));

@@ -52,8 +52,9 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * A message with which peers bootstrap or join a group. It is sent while the sender and the
-   * receiver do not belong to the same group. Its term is always {@link Term#ZERO}.
+   * A message with which peers bootstrap or join a group. The peers that bootstrap a group are its
+   * <em>founding members</em>. The message is sent while the sender and the receiver do not belong
+   * to the same group. Its term is always {@link Term#ZERO}.
    */
   sealed interface Formation extends PeerMessage {
     @Override
@@ -73,7 +74,8 @@ public sealed interface PeerMessage extends RaftMessage {
    *     DiscoverGroup} from the receiver
    * @param highestNumberOfDeletedGroup if a group with the same name was deleted on the sender's
    *     node, the highest term or index that the node had stored for that group; otherwise empty.
-   *     The new group must start above this number
+   *     The new group must start above this number, because terms and indexes serve as fencing
+   *     tokens
    */
   record DiscoverGroup(
       PeerId from,
@@ -247,8 +249,9 @@ public sealed interface PeerMessage extends RaftMessage {
       implements FromMember {}
 
   /**
-   * Informs the leader that the disk that holds a follower's event store data is nearly full. The
-   * follower repeats the message for as long as the disk is nearly full.
+   * Informs the leader that the disk that holds a follower's data of the event store (the library's
+   * replicated storage for Pekko Persistence) is nearly full. The follower repeats the message for
+   * as long as the disk is nearly full.
    */
   record DiskNearlyFull(PeerId from, Term term) implements FromMember {}
 

@@ -26,8 +26,8 @@ public interface PeerNetwork {
 
   /**
    * Returns the id of a former group with the same name that was deleted on this founding member's
-   * node, but that other nodes may still be running. Returns {@link GroupId#NONE} if there is no
-   * such group.
+   * node, but that other nodes may still be running. A founding member is one of the peers with
+   * which a group is first started. Returns {@link GroupId#NONE} if there is no such group.
    */
   default GroupId deletedGroup() {
     return GroupId.NONE;

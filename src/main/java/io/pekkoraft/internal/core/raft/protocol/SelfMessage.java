@@ -73,7 +73,8 @@ public sealed interface SelfMessage extends RaftMessage
 
   /**
    * Tells the peer to reply to the subscribers whose polls have expired without any new values
-   * being published.
+   * being published. A poll is a subscriber's request for the next values that the state machine's
+   * commands publish.
    */
   record ExpirePolls() implements SelfMessage {}
 
@@ -84,7 +85,9 @@ public sealed interface SelfMessage extends RaftMessage
   record CheckTimers() implements SelfMessage {}
 
   /**
-   * Tells the peer to write the changes that it has collected since the last flush, as one batch.
+   * Tells the peer to write the pending changes to its term, vote and log to its journal, as one
+   * batch. The peer sends this message to itself after a change instead of writing immediately, so
+   * that the changes caused by the messages already in its mailbox share one write.
    */
   record Flush() implements SelfMessage {}
 
@@ -102,7 +105,7 @@ public sealed interface SelfMessage extends RaftMessage
 
   /**
    * Tells a peer that does not belong to a group yet to resend {@code DiscoverGroup} to the group's
-   * founding members.
+   * founding members, which are the peers with which the group is first started.
    */
   record RetryDiscovery() implements SelfMessage {}
 
@@ -116,9 +119,9 @@ public sealed interface SelfMessage extends RaftMessage
   record RetryApply() implements SelfMessage {}
 
   /**
-   * Tells the peer to take a new snapshot, so that it no longer needs its current snapshot or older
-   * records in the write-ahead log. The scrub (the background check of stored data) sends this
-   * message when it cannot read one of these files.
+   * Tells the peer to take a new snapshot, so that it no longer needs its current snapshot or the
+   * older records in the write-ahead log that stores its journal. The scrub (the background check
+   * of stored data) sends this message when it cannot read a snapshot file or the write-ahead log.
    */
   record RenewSnapshot() implements SelfMessage {}
 

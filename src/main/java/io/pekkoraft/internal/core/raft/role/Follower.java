@@ -299,8 +299,9 @@ final class Follower extends Role {
 
   /**
    * Keeps the follower role, because a follower has no candidacy or leadership to give up. If the
-   * group knows this peer under a different incarnation (see {@code PeerState}), the pending reads
-   * are redirected, because the peer may never receive the entries that they are waiting for.
+   * group knows this peer under a different incarnation (for example, because the peer has returned
+   * with an empty disk; see {@code PeerState}), the pending reads are redirected, because the peer
+   * may never receive the entries that they are waiting for.
    */
   @Override
   Role withdraw() {

@@ -184,8 +184,9 @@ final class Leader extends Role {
   // §10.2.2).
 
   /**
-   * Sends the entries that were appended since the last flush, and writes them to the leader's own
-   * disk at the same time (thesis §10.2.1).
+   * Sends the entries that were appended since the previous call of this method, and writes them to
+   * the leader's own disk at the same time (thesis §10.2.1). The peer sends itself a {@code Flush}
+   * message after a change, so that the commands that are already in its mailbox share one batch.
    */
   @Override
   void onFlush() {
@@ -300,9 +301,13 @@ final class Leader extends Role {
   // Snapshots (§7) and membership (§6).
 
   /**
-   * Handles a follower's progress in receiving a snapshot, and checks whether new voters are
-   * catching up in time. The check runs here as well as on heartbeats, because a snapshot transfer
-   * may fail and restart between two heartbeats, which delays a new voter.
+   * Handles a follower's progress in receiving a snapshot, and checks whether the peers that are
+   * about to become voters are catching up in time.
+   *
+   * <p>The check runs here as well as on heartbeats, because it limits how often a snapshot
+   * transfer may restart, and it detects a restart only as a drop in the received fraction of the
+   * snapshot. If a transfer failed and regained its previous progress between two heartbeats, a
+   * check on heartbeats alone would miss the drop.
    */
   private void onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.onInstallSnapshotReply(reply);
@@ -310,8 +315,9 @@ final class Leader extends Role {
   }
 
   /**
-   * Handles the result of taking a snapshot. Entries that were deferred for slow followers until
-   * the next heartbeat are sent first, because the snapshot may discard those entries from memory.
+   * Handles the result of taking a snapshot. A busy leader may defer the entries for its slower
+   * followers until the next heartbeat (see {@code QuorumFirst}). Such entries are sent first,
+   * because the snapshot may discard them from memory.
    */
   private void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
     replicator.sendDeferred();

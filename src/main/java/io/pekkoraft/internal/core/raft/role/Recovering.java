@@ -237,7 +237,9 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       snapshotFailure.ifPresent(peer.state()::loseSnapshot);
       return new RoleTransitions(peer, journal).start();
     } catch (RuntimeException e) {
-      memory.close(); // Close the account here, because no role exists yet that would close it.
+      // Close the peer's account in the shared memory budget here, because no role exists yet that
+      // would close it.
+      memory.close();
       throw e;
     }
   }

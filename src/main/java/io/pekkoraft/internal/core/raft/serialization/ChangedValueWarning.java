@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs a warning if a command, query, result or notification that is serialized with Jackson is
- * deserialized as a different value, for example because a field is not serialized. The warning is
- * logged once for each class. Thread-safe.
+ * Logs a warning if a command, query, result or notification (a value that a command publishes to
+ * subscribers) that is serialized with Jackson is deserialized as a different value, for example
+ * because a field is not serialized. The warning is logged once for each class. Thread-safe.
  *
  * <p>Unlike a snapshot that changes in serialization, such a value cannot make the replicas
- * diverge, because the leader also applies the deserialized copy from its log. The value is
- * therefore not rejected. Only the 1st, 2nd, 4th, 8th and so on value of each class is compared
- * with its copy, so the cost for a busy group is negligible.
+ * diverge, because the leader, like the followers, applies a command as it is deserialized from the
+ * log. The value is therefore not rejected. Only the 1st, 2nd, 4th, 8th and so on value of each
+ * class is compared with its copy, so the cost for a busy group is negligible.
  */
 final class ChangedValueWarning {
   private static final Logger LOG = LoggerFactory.getLogger(ChangedValueWarning.class);

@@ -133,8 +133,8 @@ final class PartialSnapshotFile {
         handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks);
     unsyncedBytes += block.size();
     if (unsyncedBytes >= syncBytes) {
-      // Sync at regular intervals, because one large sync at the end would delay the journal's
-      // syncs on the same disk.
+      // Sync at regular intervals, because one large sync at the end would delay the syncs of the
+      // journal that stores the Raft logs on the same disk.
       handle.sync();
       unsyncedBytes = 0;
     }

@@ -5,20 +5,21 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The on-disk format of a batch in a segment file of the embedded journal's write-ahead log. A
- * batch is a list of records ({@link RecordFormat}) that are written with one sync and covered by
- * one checksum, so that after a crash either all of the records are valid or none is. A batch
- * begins at a multiple of 8 bytes. In the following layout, {@code position:8} is a field of 8
- * bytes.
+ * The on-disk format of a batch in a segment file of the embedded journal's write-ahead log. The
+ * embedded journal is the library's Pekko Persistence plugin for the local disk, and a segment is
+ * one of the files into which its log is split. A batch is a list of records ({@link RecordFormat})
+ * that are written with one sync and covered by one checksum, so that after a crash either all of
+ * the records are valid or none is. A batch begins at a multiple of 8 bytes. In the following
+ * layout, {@code position:8} is a field of 8 bytes.
  *
  * <pre>
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
  * </pre>
  *
  * <p>The {@code position} is the batch's byte offset in the whole log, counted across all segments.
- * It distinguishes a current batch from old data in a reused file. The checksum also covers the
- * random number that identifies the journal, so that the data of another journal is not mistaken
- * for a batch.
+ * It distinguishes a current batch from old data, which a file still contains if it has been reused
+ * for a later segment. The checksum also covers the random number that identifies the journal, so
+ * that the data of another journal is not mistaken for a batch.
  */
 final class BatchFormat {
   static final int HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;

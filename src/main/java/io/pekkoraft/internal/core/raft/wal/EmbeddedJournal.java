@@ -23,7 +23,8 @@ final class EmbeddedJournal extends DirectJournal {
   /**
    * The prefix of the persistence ids of Raft peers. After the journal has lost acknowledged
    * writes, other actors cannot recover until an operator accepts the loss. Peers are exempt from
-   * that rule, because they check {@link WalExtension#lastLoss} themselves.
+   * that rule, because they check {@link WalExtension#lastLoss} themselves. A peer that has lost
+   * data does not vote until its leader has repaired it.
    */
   private static final String REPLICATED_ID_PREFIX = "raft|";
 

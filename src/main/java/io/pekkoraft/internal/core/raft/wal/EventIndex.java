@@ -12,15 +12,16 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * The in-memory index of the embedded journal, which maps the persistence id and sequence number of
- * each event to the byte position of its record in the write-ahead log. The events of all actors
- * are interleaved in that log, so without the index a replay would have to scan all files. The
- * index uses at least 12 bytes for each event, and is rebuilt when the log is opened.
+ * The in-memory index of the embedded journal (the library's Pekko Persistence plugin for the local
+ * disk). The index maps the persistence id and sequence number of each event to the byte position
+ * of its record in the write-ahead log. The events of all actors are interleaved in that log, so
+ * without the index a replay would have to scan all files. The index uses at least 12 bytes for
+ * each event, and is rebuilt when the log is opened.
  *
- * <p>The index also maintains each segment file's count of <em>needed</em> bytes, which determines
- * when the file can be removed. The record of an event is needed until the event is deleted or the
- * record is copied to a newer segment. The latest deletion record of each persistence id is needed
- * as well.
+ * <p>The log is split into files called segments. The index also maintains each segment file's
+ * count of <em>needed</em> bytes, which determines when the file can be removed. The record of an
+ * event is needed until the event is deleted or the record is copied to a newer segment. The latest
+ * deletion record of each persistence id is needed as well.
  */
 final class EventIndex {
   private static final long NO_POSITION = 0;

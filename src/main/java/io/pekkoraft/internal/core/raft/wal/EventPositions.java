@@ -11,7 +11,8 @@ import java.util.TreeMap;
  * <p>The entries are stored in <em>runs</em>, which are arrays for up to 256 consecutive sequence
  * numbers, so no change has to copy more than one run. Events may be added in any order and with
  * gaps, because the scan that opens the log finds older events after newer events if the older
- * records have been copied to the end of the log.
+ * records have been copied to the end of the log. The log makes such copies so that it can remove
+ * old files that contain mostly deleted events.
  */
 final class EventPositions {
   private static final int MAX_RUN_LENGTH = 256;

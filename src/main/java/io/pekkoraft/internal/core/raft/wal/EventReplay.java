@@ -10,8 +10,9 @@ import java.util.Optional;
  * its cost depends on the number of events that are read, not on the total number of events of the
  * persistence id.
  *
- * <p>A running replay does not prevent the log from copying records and removing old segment files.
- * If a record has moved since the replay looked up its location, the replay looks it up again.
+ * <p>A running replay does not prevent the log from reclaiming disk space, which it does by copying
+ * the remaining records of an old segment file to the end of the log and removing that file. If a
+ * record has moved since the replay looked up its location, the replay looks it up again.
  */
 final class EventReplay implements AutoCloseable {
   private static final int EVENTS_PER_LOOKUP = 256;

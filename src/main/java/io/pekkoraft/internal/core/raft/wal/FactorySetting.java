@@ -23,9 +23,9 @@ public final class FactorySetting {
   private FactorySetting() {}
 
   /**
-   * Returns true if the peers or the journal record their metrics with Micrometer. That is the case
-   * if the setting is {@code micrometer}. It is also the case for any other non-empty value, such
-   * as {@code auto}, if {@code pekko-raft.http.port} is not {@code off} and Micrometer's Prometheus
+   * Returns true if the peers or the WAL record their metrics with Micrometer. That is the case if
+   * the setting is {@code micrometer}. It is also the case for any other non-empty value, such as
+   * {@code auto}, if {@code pekko-raft.http.port} is not {@code off} and Micrometer's Prometheus
    * registry is on the class path.
    */
   public static boolean usesMicrometer(ClassicActorSystemProvider system) {

@@ -18,9 +18,10 @@ import scala.concurrent.BlockContext;
 
 /**
  * Queues the writes to the embedded journal's write-ahead log (WAL), and commits them in batches
- * with one sync for each batch (group commit). Without batching, every write of every actor would
- * need its own sync. Writes that arrive during a sync wait for a later batch, so batches grow when
- * the disk is slow.
+ * with one sync for each batch (group commit). The embedded journal is the library's Pekko
+ * Persistence plugin for the local disk. Without batching, every write of every actor would need
+ * its own sync. Writes that arrive during a sync wait for a later batch, so batches grow when the
+ * disk is slow.
  *
  * <p>While the disk is stalled, writes wait without a timeout, because after a timeout the caller
  * could not know whether its write is on disk. The queue needs no size limit, because a persistent
@@ -193,8 +194,9 @@ final class GroupCommit implements AutoCloseable {
 
   /**
    * Submits a task that commits the waiting writes. While the disk is slow, the task runs on the
-   * dedicated {@code slowWriter} executor instead of the shared {@code writer} dispatcher, because
-   * a sync then costs more than the thread switch.
+   * dedicated {@code slowWriter} executor instead of the shared {@code writer} dispatcher, so that
+   * the syncs do not delay the actors on that dispatcher. On a fast disk, the task stays on {@code
+   * writer}, which saves a thread switch.
    */
   private void schedule() {
     try {

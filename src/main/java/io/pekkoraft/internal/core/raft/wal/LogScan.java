@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 
 /**
  * Reads all segment files of the embedded journal's write-ahead log, checks them against the {@link
- * WalManifest}, and builds the {@link EventIndex}. The scan runs whenever a journal is opened, and
- * does not change any file.
+ * WalManifest}, and builds the {@link EventIndex}. The embedded journal is the library's Pekko
+ * Persistence plugin for the local disk, and a segment is one of the files into which its log is
+ * split. The scan runs whenever a journal is opened, and does not change any file.
  *
  * <p>The manifest lists the segments, and records for each segment an end position up to which its
  * batches of records are known to be on disk. The scan uses this <em>recorded end</em> to classify
@@ -23,7 +24,8 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>If the bytes are after the recorded end of the newest segment and no valid batch follows,
- *       they are an <em>interrupted write</em> or old data in a reused file. They are ignored.
+ *       they are an <em>interrupted write</em> or old data in a file that previously held an
+ *       earlier segment. They are ignored.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
  *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
  *       journal can still be opened, and records the loss.

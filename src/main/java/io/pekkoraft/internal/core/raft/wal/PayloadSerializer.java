@@ -11,7 +11,7 @@ import scala.jdk.javaapi.OptionConverters;
 
 /**
  * Serializes and deserializes the events of the embedded journal, and their metadata, with Pekko
- * Serialization.
+ * Serialization. The embedded journal is the library's Pekko Persistence plugin for the local disk.
  */
 final class PayloadSerializer {
   private final Serialization serialization;

@@ -11,9 +11,10 @@ import java.util.SortedSet;
 
 /**
  * Read-only access to the directory of an embedded journal that no actor system has open. The
- * command-line tools use this class to inspect and verify the journal of a stopped node. It does
- * not change any file. Corrupt data is reported and skipped, so that the remaining events can still
- * be read.
+ * embedded journal is the library's Pekko Persistence plugin for the local disk, which stores
+ * events in the segment files of a write-ahead log. The command-line tools use this class to
+ * inspect and verify the journal of a stopped node. It does not change any file. Corrupt data is
+ * reported and skipped, so that the remaining events can still be read.
  *
  * <p>This class is included only in the executable jar, not in the library jar.
  */

@@ -77,8 +77,9 @@ final class SegmentFiles {
   }
 
   /**
-   * Removes the files of the segments that {@code manifest} does not list. The caller must already
-   * have written the manifest to disk.
+   * Removes the files of the segments that {@code manifest} does not list. The manifest is the file
+   * that records which segments belong to the log. The caller must already have written the
+   * manifest to disk.
    */
   void removeUnlisted(WalManifest manifest) throws IOException {
     var listed =
@@ -88,9 +89,10 @@ final class SegmentFiles {
     var newest = file(directory, manifest.newest().number());
     for (Path file : list(directory)) {
       if (file.compareTo(newest) > 0) {
-        // Delete a file that is newer than the manifest instead of reusing it. If it were reused, a
-        // power failure could undo its renaming and leave its next header partially written, and
-        // LogScan treats a newer segment without a valid header as damage.
+        // Delete a file that is newer than all segments in the manifest, instead of reusing it.
+        // Reuse renames a file and later overwrites its header. A power failure could undo the
+        // renaming and leave the header partially written, and LogScan treats a newer segment
+        // without a valid header as damage.
         Files.delete(file);
       } else if (!listed.contains(file)) {
         remove(file);

@@ -14,9 +14,11 @@ import java.util.function.Consumer;
  * the disk ({@link #eraseDeleted}), and return unused space to the file system ({@link
  * #freeSpace}).
  *
- * <p>All three operations copy the records that are still needed from a <em>sealed</em> segment
- * (any segment except the newest) to the end of the log, so that the old file can be removed. A
- * corrupt segment can therefore be repaired only if its needed records are still readable.
+ * <p>A record is <em>needed</em> if it holds an event that has not been deleted, or the latest
+ * deletion of a persistence id. All three operations copy the records that are still needed from a
+ * <em>sealed</em> segment (any segment except the newest) to the end of the log, so that the old
+ * file can be removed. A corrupt segment can therefore be repaired only if its needed records are
+ * still readable.
  */
 record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   /**
@@ -78,9 +80,9 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   }
 
   /**
-   * Deletes the spare files that are kept for reuse, and replaces the segments that are less than
-   * half full. A segment with an unreadable needed record is left in place, and {@link #scan}
-   * reports it. See {@link WalExtension#freeSpace}.
+   * Deletes the spare files (files of removed segments that are kept for reuse), and replaces the
+   * segments that are less than half full. A segment with an unreadable needed record is left in
+   * place, and {@link #scan} reports it. See {@link WalExtension#freeSpace}.
    */
   void freeSpace() {
     change(log::retireFiles);

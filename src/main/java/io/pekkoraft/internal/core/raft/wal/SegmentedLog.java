@@ -9,10 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The files of the embedded journal's write-ahead log. The log is a sequence of <em>segments</em>,
- * each stored in one file. Batches of records are appended to the newest segment, and all other
- * segments are <em>sealed</em>. A {@link WalManifest} file lists the segments and records how far
- * each has been written.
+ * The files of the embedded journal's write-ahead log. The embedded journal is the library's Pekko
+ * Persistence plugin for the local disk. The log is a sequence of <em>segments</em>, each stored in
+ * one file. Batches of records are appended to the newest segment, and all other segments are
+ * <em>sealed</em>. A {@link WalManifest} file lists the segments and records how far each has been
+ * written.
  *
  * <p>The record of an event is <em>needed</em> until the event is deleted or the record is copied
  * to a newer segment to reclaim space ({@link SegmentCleaning}). A deletion record is needed until
@@ -148,10 +149,10 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Returns true if the log's files, including the spare files kept for reuse, occupy more than
-   * twice the size of the needed records plus 11 segments. The allowance consists of 8 spare files
-   * and the 3 segments that {@link SegmentCleaning} tolerates. Repeated calls of {@link
-   * #startSegment} reclaim the excess space.
+   * Returns true if the log's files, including the spare files (files of removed segments that are
+   * kept for reuse), occupy more than twice the size of the needed records plus 11 segments. The
+   * allowance consists of 8 spare files and the 3 segments that {@link SegmentCleaning} tolerates.
+   * Repeated calls of {@link #startSegment} reclaim the excess space.
    */
   synchronized boolean isOversized() {
     return cleaning.reclaimableBytes(segments.all()) > files.roomForSpares();
@@ -174,7 +175,8 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Starts a segment in a newly created file, and ensures that all existing files are deleted
-   * instead of reused once they contain no needed records.
+   * instead of reused once they contain no needed records. This is necessary to erase deleted
+   * events, because a reused file keeps part of its old content.
    */
   synchronized void retireFiles() throws IOException {
     files.retireAll();

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The write-ahead log (WAL) behind the embedded journal, {@link EmbeddedJournal}. It stores the
  * events of all persistent actors of one actor system that use the journal in one local directory.
- * {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to files, and {@link
- * EventIndex} locates the events for a replay. After an I/O failure, an instance rejects all
- * writes, and {@link ReopeningWal} replaces it.
+ * {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to files called
+ * segments, and {@link EventIndex} locates the events for a replay. After an I/O failure, an
+ * instance rejects all writes, and {@link ReopeningWal} replaces it.
  *
  * <p>The sequence numbers of a persistence id have no gaps and no duplicates. A write that would
  * cause a gap or a duplicate is rejected, and a replay that finds a gap fails.
@@ -320,8 +320,9 @@ final class Wal implements AutoCloseable {
 
   /**
    * Performs the periodic maintenance, which must also happen while there are no writes. It records
-   * the end of the log in the manifest, checks that the newest segment file still exists, and
-   * reclaims disk space. This method blocks. An error puts the WAL into the failed state.
+   * the end of the log in the {@link WalManifest} file, so that a later loss of writes can be
+   * detected. It also checks that the newest segment file still exists, and reclaims disk space.
+   * This method blocks. An error puts the WAL into the failed state.
    */
   void maintain() {
     try {

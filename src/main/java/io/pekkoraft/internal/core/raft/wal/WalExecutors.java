@@ -3,7 +3,8 @@ package io.pekkoraft.internal.core.raft.wal;
 import java.util.concurrent.Executor;
 
 /**
- * The executors on which the embedded journal reads and writes its files.
+ * The executors on which the embedded journal reads and writes its files. The embedded journal is
+ * the library's Pekko Persistence plugin for the local disk.
  *
  * @param writer the executor that writes and syncs while the disk is fast. It is the dispatcher of
  *     the journal's actor, which saves a thread switch for each write

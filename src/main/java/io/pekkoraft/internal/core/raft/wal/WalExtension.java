@@ -47,8 +47,10 @@ public final class WalExtension implements Extension {
   private static final Id ID = new Id();
 
   /**
-   * The pause between two calls of {@link Wal#maintain}, which records the current end of the log.
-   * After a crash, the journal cannot detect the loss of writes that were made after the last call.
+   * The pause between two calls of {@link Wal#maintain}, which records the current end of the log
+   * in a separate file. The journal detects lost writes by comparing the log with that recorded
+   * end. After a crash, it therefore cannot detect the loss of writes that were made after the last
+   * call.
    */
   private static final long MAINTENANCE_PAUSE_MILLIS = 200;
 
@@ -224,10 +226,10 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Returns a scan that verifies the checksums of all segment files except the newest, or empty if
-   * the actor system does not use the WAL. If the records that are still needed in a corrupt
-   * segment are readable, the scan repairs the log by copying these records and removing the
-   * segment.
+   * Returns a scan that verifies the checksums of all segments (the files into which the log is
+   * split) except the newest, or empty if the actor system does not use the WAL. If the records
+   * that are still needed (mainly events that have not been deleted) in a corrupt segment are
+   * readable, the scan repairs the log by copying these records and removing the segment.
    *
    * @param onRepaired receives a description of each corruption that has been repaired
    */

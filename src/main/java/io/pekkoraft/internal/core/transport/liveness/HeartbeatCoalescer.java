@@ -112,7 +112,8 @@ public final class HeartbeatCoalescer {
 
   /**
    * Sends a batch. A batch that contains a single heartbeat is sent as an ordinary message, so that
-   * the receiver replies immediately instead of delaying its reply.
+   * the receiver replies immediately instead of delaying its reply. A receiver delays only the
+   * replies to coalesced heartbeats.
    */
   private void send(Address node, Batch batch) {
     var deliveries = List.copyOf(batch.deliveries.values());
@@ -137,9 +138,9 @@ public final class HeartbeatCoalescer {
 
   /**
    * Tracks the coalesced heartbeats that this node has received and that its followers have not
-   * answered yet. {@code RaftNode} uses this record of heartbeats to recognize the replies that may
-   * be delayed and coalesced as well. Such a reply is not urgent, because it only shows the leader
-   * that the follower is alive. Thread-safe.
+   * answered yet. {@code RaftNode} uses this class to recognize the replies that may be delayed and
+   * coalesced as well. Such a reply is not urgent, because it only shows the leader that the
+   * follower is alive. Thread-safe.
    */
   public static final class UnansweredHeartbeats {
     /**

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class is the library's single source for the reachability of nodes. It is used to fail
  * requests to a silent node, by followers that watch their leader's node, by the gossip of the
- * replica placement, and for status reports. This class sends the pings and handles locking and
- * time; the rules are in {@link NodeLiveness}. Each pong carries the node's uid, which changes when
- * the node restarts.
+ * placement layer (which decides which nodes hold the replicas of each Raft group), and for status
+ * reports. This class sends the pings and handles locking and time; the rules are in {@link
+ * NodeLiveness}. Each pong carries the node's uid, which changes when the node restarts.
  *
  * <p>Along with the pings, the detector sends announcements of the peers (group members) that run
  * on this node, so that other nodes can learn their address. Thread-safe.

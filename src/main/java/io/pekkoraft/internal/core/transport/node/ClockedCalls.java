@@ -18,10 +18,11 @@ import org.apache.pekko.pattern.StatusReply;
  * io.pekkoraft.internal.core.common.clock.LogicalClock} of the two nodes with each call.
  *
  * <p>The sender appends its clock value to each request and each successful reply. The receiver
- * removes the value and advances its own clock. The event store uses that clock as a lower bound
- * for offsets, which define the order of all writes. A write that follows such a message therefore
- * has a higher offset than the writes that the sender knew of, even if the wall clocks of the nodes
- * differ. Both nodes must use this class for the service.
+ * removes the value and advances its own clock. The event store (the library's replicated Pekko
+ * Persistence journal) uses that clock as a lower bound for offsets, which define the order of all
+ * writes. A write that follows such a message therefore has a higher offset than the writes that
+ * the sender knew of, even if the wall clocks of the nodes differ. Both nodes must use this class
+ * for the service.
  */
 public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {

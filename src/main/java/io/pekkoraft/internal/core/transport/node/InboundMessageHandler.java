@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
  * Two kinds of sender have restricted access:
  *
  * <ul>
- *   <li>The node of a <em>discovered member</em>, which {@link PeerDiscovery} has found, may send
- *       only messages that concern that member's group.
+ *   <li>The node of a <em>discovered member</em>, a group member whose address {@link
+ *       PeerDiscovery} has learned from another node of the group, may send only messages that
+ *       concern that member's group.
  *   <li>A <em>newcomer</em> is a node whose address is not known at all. With {@code
  *       pekko-raft.node.accept-newcomers} on, it may send pings, requests and announcements of its
  *       peers. Otherwise it may only call the services that accept newcomers.
@@ -190,8 +191,8 @@ final class InboundMessageHandler {
   }
 
   private static Address addressOf(NodeMessage message) {
-    // Sanitize the address first, because an invalid address appears in an exception that is
-    // logged.
+    // Replace unprintable characters before parsing. An invalid address appears in an exception
+    // that is logged, so the sender could otherwise write control characters to the log.
     var from = AddressFromURIString.parse(PrintableText.line(message.from()));
     if (!from.hasGlobalScope()) {
       throw new IllegalArgumentException(from + " is not an address that other nodes can reach.");
@@ -238,7 +239,8 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Delivers one message out of a coalesced batch. If the message is a heartbeat, it is also
+   * Delivers one message out of a coalesced batch, in which another node has combined the
+   * heartbeats and heartbeat replies of many groups. If the message is a heartbeat, it is also
    * recorded, so that the peer's reply may be coalesced too.
    */
   private void deliverCoalesced(PeerDelivery delivery) {

@@ -153,8 +153,8 @@ public final class RaftNode implements Extension {
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
-            // Announce the shutdown only in this phase, after the previous phase has transferred
-            // leadership.
+            // Announce the shutdown only in this phase of the coordinated shutdown, after the
+            // previous phase has transferred the leadership of this node's groups.
             ShutdownPhases.of(system).announceLeaving(),
             "pekko-raft-announce-leaving",
             this::leave);
@@ -456,7 +456,8 @@ public final class RaftNode implements Extension {
    *
    * <p>If this node runs a peer of the group, the request carries the group's id, so that a peer of
    * a different group with the same name rejects the request. Such a peer still answers {@code
-   * Explain}, so that operators can find the misconfiguration.
+   * Explain}, the request for a peer's diagnostics, so that operators can find the
+   * misconfiguration.
    *
    * @param request the request. Its {@code replyTo} is ignored, because the reply completes the
    *     returned future

@@ -160,8 +160,8 @@ final class NodeRoute {
 
   private synchronized boolean countPing(boolean isReachable) {
     directPongs = hasDirectPong ? Math.min(directPongs + 1, PINGS_TO_DECIDE) : 0;
-    // A direct pong also resets the count, because the failure detector reports a node that is
-    // shutting down as unreachable even though the link works.
+    // A direct pong also resets unreachablePings, because the failure detector reports a node that
+    // is shutting down as unreachable even though the link works.
     unreachablePings = isReachable || isDirect() && hasDirectPong ? 0 : unreachablePings + 1;
     hasDirectPong = false;
     return unreachablePings >= PINGS_TO_DECIDE;

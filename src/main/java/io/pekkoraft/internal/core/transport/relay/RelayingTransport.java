@@ -161,8 +161,8 @@ public final class RelayingTransport implements NodeTransport {
     /**
      * Answers a relayed ping through the same relay. The pong is withheld while this node's own
      * route to the sender is still direct and counts as reachable, but has gone silent. The pong
-     * would cause the sender to send requests, and this node's replies would be lost on the direct
-     * link.
+     * would cause the sender to send requests through the relay, but this node would still send its
+     * replies over the silent direct link, where they would be lost.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());
@@ -181,9 +181,10 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     /**
-     * Reports that a node's process has exited, unless messages to that node are being relayed. A
-     * node that answers through a relay is still running, so the refused connection must have been
-     * caused by a firewall.
+     * Reports that a node's process has exited, unless messages to that node are being relayed. The
+     * wrapped transport infers the exit from a refused connection. A node that answers through a
+     * relay is still running, however, so the refused connection must have been caused by a
+     * firewall.
      */
     @Override
     public void processEnded(Address node) {

@@ -144,8 +144,8 @@ public final class ClientMessageFormat {
   }
 
   /**
-   * Returns true if the serialized request is a subscriber's poll for notifications. Only the type
-   * name is read.
+   * Returns true if the serialized request is a subscriber's poll for notifications, which are the
+   * values that a state machine publishes when it applies commands. Only the type name is read.
    */
   static boolean isPoll(byte[] request) {
     try {

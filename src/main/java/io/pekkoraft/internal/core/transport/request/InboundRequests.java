@@ -74,7 +74,8 @@ public final class InboundRequests {
   private final AtomicInteger inFlight = new AtomicInteger();
 
   /**
-   * The number of subscribers' polls for notifications that are in flight. A poll may wait a long
+   * The number of subscribers' polls for notifications that are in flight. A notification contains
+   * the values that a state machine has published while applying a command. A poll may wait a long
    * time for a notification, so polls are counted separately from other requests. Otherwise they
    * could use up the limit for commands, or delay a shutdown.
    */

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * caller's threads, not on the peer's thread.
  *
  * <p>A command is not copied here, because the leader serializes it for the log anyway. Values that
- * are known to survive serialization unchanged, such as the results of the library's own journal,
- * are not copied either.
+ * are known to survive serialization unchanged, such as the results of the library's replicated
+ * Pekko Persistence journal, are not copied either.
  */
 public final class LocalExchange {
   /**

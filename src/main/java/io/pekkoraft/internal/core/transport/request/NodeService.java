@@ -7,9 +7,9 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * A handler for requests from other nodes that are addressed to a service name instead of a Raft
- * peer. For example, the event store receives its requests this way. A service is registered with
- * {@code RaftNode.serve} and called with {@code RaftNode.call}, and defines its own format for
- * requests and replies.
+ * peer. For example, the event store (the library's replicated Pekko Persistence journal) receives
+ * its requests this way. A service is registered with {@code RaftNode.serve} and called with {@code
+ * RaftNode.call}, and defines its own format for requests and replies.
  */
 public interface NodeService {
   /**

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
  * executor to avoid handing messages from one thread to another.
  *
  * <p>An actor and its children on the same dispatcher run on the same thread, so that messages
- * between a peer and its log store do not wake another thread. An actor that blocks delays
- * everything else on its thread, so the executor logs a warning about slow actors.
+ * between a peer and the child actor that persists its Raft log do not wake another thread. An
+ * actor that blocks delays everything else on its thread, so the executor logs a warning about slow
+ * actors.
  */
 public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigurator {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopExecutorConfigurator.class);

@@ -17,7 +17,8 @@ import java.util.Locale;
  *
  * @param from the address of the node that opened the connection
  * @param to the address under which the sender knows the receiver
- * @param formats the range of format versions that the sender supports
+ * @param formats the range of format versions that the sender supports. A format version is a
+ *     single number that covers all formats in which the library stores and sends data
  */
 record HelloFrame(String from, String to, FormatVersions formats) {
   /** The frame type of a hello frame. The frame types of messages start at 1. */

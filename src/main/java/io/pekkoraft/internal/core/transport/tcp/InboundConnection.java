@@ -138,7 +138,8 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + ". Correct the address of this node in the settings of the other node, or"
               + " correct pekko.remote.artery.canonical on this node.");
     }
-    if (!PrintableText.isPrintable(hello.from())) { // The address will appear in log lines.
+    // Reject control characters, because the address will appear in log lines.
+    if (!PrintableText.isPrintable(hello.from())) {
       throw new ProtocolException(
           "The node's address "
               + PrintableText.line(hello.from())

@@ -56,8 +56,9 @@ final class OutboundConnection {
 
   /**
    * Returns true if there is a connection and its queue has room for a message of the given stream.
-   * If there is no connection, this method returns false, and starts a connection attempt unless
-   * the backoff prevents that.
+   * A stream ({@code lane}) is a sequence of messages that keep their order within the connection,
+   * such as the log replication of one Raft group. If there is no connection, this method returns
+   * false, and starts a connection attempt unless the backoff prevents that.
    *
    * @param isUrgent whether the message should be sent ahead of other streams; see {@link
    *     SendQueue}
@@ -126,7 +127,9 @@ final class OutboundConnection {
       writer = null;
       wasShortLived = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF_NANOS;
       if (wasShortLived) {
-        backOff(); // The other node may be closing every connection immediately.
+        // Delay the next attempt, because the other node may be closing every connection
+        // immediately.
+        backOff();
       } else {
         nextConnectAt = nanoTime.getAsLong();
         backoffNanos = MIN_BACKOFF_NANOS;

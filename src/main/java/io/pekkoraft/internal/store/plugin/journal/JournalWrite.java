@@ -216,7 +216,7 @@ final class JournalWrite {
   /**
    * Finishes the call. The result is completed last, because that allows the next call for the
    * persistence id to start. The next call must see any new gap in the sequence numbers, and must
-   * not find a prefetched page that was read before this write.
+   * not find a page of events that {@code RecoveryPrefetch} obtained before this write.
    */
   private void end(@Nullable Throwable failure) {
     store.prefetch().discard(id);

@@ -104,8 +104,9 @@ final class ReplicatedJournal extends DirectJournal {
 
   /**
    * Runs a call that changes the events of a persistence id, and then discards the prefetched page
-   * of that id. The snapshot store, which prefetches the page, does not wait for the journal's
-   * calls, so the page may not reflect the change.
+   * of that id. The snapshot store prefetches this first page of events when it loads a snapshot,
+   * to save requests during a recovery. It does not wait for the journal's calls, so the page may
+   * not reflect the change.
    */
   private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
     return order.run(

@@ -25,11 +25,11 @@ import org.apache.pekko.stream.javadsl.Source;
  * otherwise miss. An instance serves one run of the query.
  *
  * <p>A current query reads up to the offset that was the latest when the query started. A durable
- * state has only one entry in the feed, at the offset of its latest change. If a state changes
- * before the query has reached it, its entry therefore moves beyond the end of the query. Simply
- * reading on would never finish under a steady stream of writes. Instead, when the query reaches
- * its end, this class lists the ids of the missed states without waiting for the consumer, and then
- * loads each of these states once.
+ * state has only one entry in the feed (the sequence of entries that the query reads, ordered by
+ * offset), at the offset of its latest change. If a state changes before the query has reached it,
+ * its entry therefore moves beyond the end of the query. Simply reading on would never finish under
+ * a steady stream of writes. Instead, when the query reaches its end, this class lists the ids of
+ * the missed states without waiting for the consumer, and then loads each of these states once.
  */
 final class CurrentStates {
   private final EventClient client;

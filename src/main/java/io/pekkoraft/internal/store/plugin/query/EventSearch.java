@@ -25,11 +25,12 @@ import org.apache.pekko.stream.javadsl.Source;
  * only once.
  *
  * <p>Timestamps do not necessarily increase with the offsets, so the search cannot stop at the
- * first event that is too late. Instead, it asks the event groups which offsets they assigned
- * during the time range, and filters the events at those offsets by timestamp. The offsets of
- * imported and undeleted events do not reflect their timestamps, so all of these events must be
- * filtered too. A page therefore also ends after a limited number of bytes has been read, even if
- * no event has been found.
+ * first event that is too late. Instead, it asks the event groups (the Raft groups that each store
+ * a share of the entities) which offsets they assigned during the time range, and filters the
+ * events at those offsets by timestamp. Events that were imported from another journal or store, or
+ * restored by undeleting their entity, have offsets that do not reflect their timestamps, so all of
+ * these events must be filtered too. A page therefore also ends after a limited number of bytes has
+ * been read, even if no event has been found.
  */
 public final class EventSearch {
   private static final int MAX_FOUND_BYTES = 1 << 20;

@@ -114,11 +114,13 @@ record FeedEntries(
    * Returns a source with a single element: the offset after which a query that starts from a time
    * must read.
    *
-   * <p>The offsets of imported entries say nothing about their time, so by default the result is 0,
-   * and the query reads and filters all imported entries. The query can skip them if the feed has
-   * an entry that was written in this store before the start time, because all imported entries are
-   * older than that entry. This shortcut is not used if the data was exported from a store whose
-   * offsets reach the start time, since that store's clock may have been ahead.
+   * <p>The offsets of entries that were imported from another journal or store say nothing about
+   * their time, so by default the result is 0, and the query reads and filters all imported
+   * entries. The query can skip them if the feed has an entry that was written in this store before
+   * the start time, because all imported entries are older than that entry. This shortcut is not
+   * used if the data was exported from a store that, judging by its last offset, may have been
+   * written to at or after the start time. That store's clock may have been ahead, so its entries
+   * can have later timestamps than the entries that were written here.
    */
   Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();

@@ -21,9 +21,10 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
- * Looks up individual entries in a list of feeds without deserializing them. Operator commands use
- * it to find the event at an offset, for example before they skip that event or move the offset of
- * a projection.
+ * Looks up individual entries in a list of feeds without deserializing them. A feed is the ordered
+ * sequence of entries that a query reads, such as all events with one tag. Operator commands use it
+ * to find the event at an offset, for example before they skip that event or move the offset of a
+ * projection.
  */
 public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
   /**

@@ -30,7 +30,8 @@ import org.apache.pekko.stream.javadsl.Source;
 /**
  * Creates the streams of deserialized values behind the queries of the read journal and the durable
  * state store. Each query reads one or more {@link Feed}s, such as all events with one tag. Callers
- * pass local names, which this class qualifies with the plugin's namespace.
+ * pass <em>local</em> names of tags, entity types and persistence ids. This class qualifies them
+ * with the plugin's namespace, which separates the data of different tenants.
  *
  * <p>One stored entry can yield several values, because an event adapter may split an event. If a
  * projection runs the stream, the stream also reports to the projection's {@link QueryObserver}.

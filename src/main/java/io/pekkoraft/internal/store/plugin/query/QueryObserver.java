@@ -44,8 +44,8 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /**
    * Returns, for each feed, an offset such that the projection ignores all entities that were
-   * removed as a whole (by {@code delete-entity} or {@code erase}) up to that offset. The query
-   * reads nothing until the result is available.
+   * removed as a whole (by the operator commands {@code delete-entity} or {@code erase}) up to that
+   * offset. The query reads nothing until the result is available.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 

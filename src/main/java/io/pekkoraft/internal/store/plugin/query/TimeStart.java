@@ -24,13 +24,14 @@ import java.util.concurrent.CompletionStage;
  * Translates the start time of a query into offsets. It determines the offset after which the query
  * has to read, and which of the entries from there on belong to the result.
  *
- * <p>A single offset is not enough. Clocks may have been set back, so each event group reports the
- * ranges of offsets that it assigned at or after the time. In addition, the offsets of entries that
- * were imported from another journal or store say nothing about their time, so those entries are
- * selected by their timestamps.
+ * <p>An offset is a position in the order of all writes to the event store. A single offset is not
+ * enough. Clocks may have been set back, so each event group (a Raft group that stores a share of
+ * the entities) reports the ranges of offsets that it assigned at or after the time. In addition,
+ * the offsets of entries that were imported from another journal or store say nothing about their
+ * time, so those entries are selected by their timestamps.
  *
- * @param ranges the reply of each event group that stores slices of the query's feed, by group
- *     number
+ * @param ranges the reply of each event group that stores slices of the query's feed (the entries
+ *     that it reads), by group number
  */
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {

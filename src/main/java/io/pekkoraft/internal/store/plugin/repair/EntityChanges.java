@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the stored entities of one namespace without involving their actors, and writes each
- * change to the audit log. The public cleanup classes and the operator's repair commands use this
- * class. It does not check the impact of a change, such as whether the entity can still recover
- * afterward.
+ * Changes the stored entities of one namespace (one tenant's part of the event store) without
+ * involving their actors, and writes each change to the audit log. The public cleanup classes and
+ * the operator's repair commands use this class. It does not check the impact of a change, such as
+ * whether the entity can still recover afterward.
  *
  * <p>Methods that take an id expect the local persistence id, without the namespace. Each deletion
  * first inspects the entity and includes the observed sequence number or revision in its request,

@@ -12,9 +12,9 @@ import io.pekkoraft.internal.core.raft.rules.election.MailboxClock;
 import java.time.Duration;
 
 /**
- * Detects that the peer's own disk is stalled, which means that a journal write has been pending
- * for longer than the setting {@code disk-timeout}. While the disk is stalled, the peer neither
- * campaigns nor leads.
+ * Detects that the peer's own disk is stalled, which means that a write to the peer's journal
+ * (which stores its term, vote and log) has been pending for longer than the setting {@code
+ * disk-timeout}. While the disk is stalled, the peer neither campaigns nor leads.
  *
  * <p>A timer checks the pending write periodically. The timer is not restarted for each write,
  * because most writes complete long before it expires. If the timer fires late, the delay is not
@@ -25,9 +25,11 @@ public final class DiskStallDetector implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
   /**
-   * The number of times that the timer fires during one disk timeout. A write and its confirmation
-   * wait for a thread six times in total. The timer must fire more often than that, so that when
-   * threads are scarce, its accumulated delays cover the delays of the write.
+   * The number of times that the timer fires during one disk timeout. On their way to the disk and
+   * back, a write and its confirmation wait for a free thread six times in total. The timer waits
+   * for a thread once each time it fires, and these delays are added to the time that the write is
+   * allowed. The timer must therefore fire more than six times, so that a shortage of threads is
+   * not mistaken for a stalled disk.
    */
   private static final int CHECKS_PER_TIMEOUT = 10;
 

@@ -17,8 +17,9 @@ import java.util.TreeSet;
 
 /**
  * Decides how a leader reacts when its own disk or the disk of a follower is nearly full. This
- * feature applies to state machines that keep their data on disk, such as that of the event store.
- * Followers report their disks through {@link FullDiskReports}.
+ * feature applies to state machines that keep their data on disk, such as that of the event store
+ * (this library's replicated Pekko Persistence journal). Followers report their disks through
+ * {@link FullDiskReports}.
  *
  * <p>While the peers with free space form a quorum, the leader stops sending entries to followers
  * with a full disk, and transfers leadership if its own disk is full. Without such a quorum, the

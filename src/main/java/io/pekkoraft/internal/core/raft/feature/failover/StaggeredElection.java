@@ -46,8 +46,8 @@ public record StaggeredElection(
 
   /**
    * Shortens the election timeout after the leader's process has stopped. The first candidate waits
-   * only as long as the other voters need to notice the stop, because until then they reject
-   * pre-votes.
+   * only as long as the other voters need to notice the stop, because until then they assume that
+   * the leader is alive and reject pre-votes.
    */
   void shortenTimeoutAfterStopOf(PeerId leader) {
     var candidates = new TreeSet<>(state.configuration().voters());

@@ -25,19 +25,20 @@ import java.util.Optional;
  * follower, if the peer's journal records that a new start is due.
  *
  * <p>The procedure is needed after an operator has recovered from a lost quorum by making one
- * surviving peer the only member of a new group. Terms and indexes serve as fencing tokens, so the
- * new group must continue above all numbers that the former group may have used. The recovery tool
- * cannot create the snapshot, because the tool does not have the application's state machine. The
- * tool cannot renumber the entries either, because the command handlers have already seen the
- * original indexes. Therefore the peer itself applies its whole log at its next start, and takes a
- * snapshot at the new position. The snapshot takes effect with a single write to the journal. If
- * the peer crashes before that write is durable, it repeats the procedure.
+ * surviving peer the only member of a new group. Applications use terms and indexes as fencing
+ * tokens, which must keep increasing, so the new group must continue above all numbers that the
+ * former group may have used. The recovery tool cannot create the snapshot, because the tool does
+ * not have the application's state machine. The tool cannot renumber the entries either, because
+ * the command handlers have already seen the original indexes. Therefore the peer itself applies
+ * its whole log at its next start, and takes a snapshot at the new position. The snapshot takes
+ * effect with a single write to the journal. If the peer crashes before that write is durable, it
+ * repeats the procedure.
  *
  * <p>The entries after the commit index are applied as well, because a leader that was lost may
  * have committed them.
  *
- * <p>The same procedure runs on the empty log of each founding member of a group that does not
- * start at index 1, such as a group that replaces a deleted group of the same name.
+ * <p>The same procedure runs on the empty log of each founding member (initial peer) of a group
+ * that does not start at index 1, such as a group that replaces a deleted group of the same name.
  */
 public final class LogRenewal {
   /**

@@ -34,8 +34,8 @@ import org.slf4j.event.Level;
  * might take no snapshot for months, so the peer takes a snapshot if a change to a large state has
  * remained unchecked for an hour.
  *
- * <p>The groups of the event store are not checked, because their state contains no application
- * classes.
+ * <p>The groups of the event store (this library's replicated Pekko Persistence journal) are not
+ * checked, because their state contains no application classes.
  */
 public final class StateRoundTrips implements PeerFeature {
   private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();

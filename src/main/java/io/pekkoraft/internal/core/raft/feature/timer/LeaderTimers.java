@@ -25,7 +25,8 @@ import org.slf4j.event.Level;
  * entry. A single Pekko actor timer wakes the leader when the earliest timer is due.
  *
  * <p>A timer is due either at an instant of the wall clock or after a delay. Delays are measured in
- * the group's elapsed time, which the leader records in the log as {@linkplain EntryTimestamp entry
+ * the group's <em>elapsed time</em>, which is the time that its leaders have measured with their
+ * monotonic clocks. The leader records this time in the log as {@linkplain EntryTimestamp entry
  * timestamps}. A peer that restarts knows the elapsed time only up to the last timestamp in its
  * log, so the time that has passed since then would not count toward a delay. While a timer with a
  * delay is pending, an idle leader therefore appends entries that carry only a timestamp. The next

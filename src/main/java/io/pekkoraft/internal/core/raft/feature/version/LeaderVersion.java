@@ -44,8 +44,8 @@ public final class LeaderVersion implements PeerFeature {
 
   /**
    * True while the group is new and this leader, which implements a version above the one in
-   * effect, still needs the version reports of other founding members. A group counts as new if its
-   * log contained only no-op entries when this leader was elected.
+   * effect, still needs the version reports of other founding members (the group's initial peers).
+   * A group counts as new if its log contained only no-op entries when this leader was elected.
    */
   private boolean isFounding;
 

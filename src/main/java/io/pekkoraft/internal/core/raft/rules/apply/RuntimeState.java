@@ -14,9 +14,10 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  * application's state. Instances are immutable.
  *
  * @param stamp the timestamp of the last applied entry
- * @param sessionMillis the part of the group's elapsed time during which the group had a leader, in
- *     milliseconds. Session expiry is based on this time, because a client cannot keep its session
- *     alive while there is no leader
+ * @param sessionMillis the part of the group's elapsed time (the time that its leaders have
+ *     measured with their monotonic clocks) during which the group had a leader, in milliseconds.
+ *     Session expiry is based on this time, because a client cannot keep its session alive while
+ *     there is no leader
  * @param version the version of the state machine under which commands are currently applied
  * @param restoredAt the index at which the group last started over, for example after a restore
  *     from a backup; see {@link CommandContext#restoredAt()}

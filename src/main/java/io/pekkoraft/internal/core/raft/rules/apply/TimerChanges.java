@@ -15,17 +15,19 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 
 /**
- * Starts and cancels the timers that a command's effect specifies, and enforces the limits on
- * timers. A timer is part of the replicated state, and holds a command that the group applies when
- * the timer fires.
+ * Starts and cancels the timers that a command's effect (the value that the command handler
+ * returns) specifies, and enforces the limits on timers. A timer is part of the replicated state,
+ * and holds a command that the group applies when the timer fires.
  *
  * <p>An effect that exceeds a limit is rejected. All peers must reject the same effects, so the
  * limits are constants instead of settings.
  *
- * <p>Sizes in bytes depend on the serializers, so this class enforces the size limits only for
- * commands that release 0.3.0 of this library accepted; see {@link EffectRefusal}. In later
- * releases, the leader instead rejects new commands before appending them to the log, for as long
- * as the pending timers exceed {@link #MAX_TOTAL_BYTES}.
+ * <p>Sizes in bytes depend on the serializers, which may change between two replays of the log, and
+ * a replay must reject the same effects as before. This class therefore enforces the size limits
+ * only for commands that release 0.3.0 of this library accepted, because that release enforced
+ * them; see {@link EffectRefusal}. In later releases, the leader instead rejects new commands
+ * before appending them to the log, for as long as the pending timers exceed {@link
+ * #MAX_TOTAL_BYTES}.
  */
 public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;

@@ -55,7 +55,9 @@ public final class PeerDiagnosis {
       diagnosis.checkResources();
       diagnosis.checkProgress();
     } else {
-      diagnosis.problems.addAll(facts.failures()); // A failure may prevent adding the peer.
+      // Report the failures even though the peer is not a member, because a failure may prevent the
+      // leader from adding the peer to the group.
+      diagnosis.problems.addAll(facts.failures());
     }
     facts.leader().ifPresent(diagnosis::checkLeader);
     return explanation(facts.status(), diagnosis.problems);
@@ -145,8 +147,8 @@ public final class PeerDiagnosis {
           "falls behind, because it has a full disk",
           "Enlarge the disk.");
     } else if (!status.hasCaughtUp()) {
-      // Report both indexes instead of their difference. A restore from a backup makes the indexes
-      // jump, so the difference is not always a number of entries.
+      // Report both indexes instead of their difference. A group that is restored from a backup
+      // continues at a much higher index, so the difference is not always a number of entries.
       add(
           Kind.CATCHING_UP,
           "is catching up: it has applied index "

@@ -21,12 +21,13 @@ import java.util.Optional;
  *       either an earlier group was deleted or the state machine issues fencing tokens.
  * </ul>
  *
- * <p>Adding a fixed gap to the last known index would fail in two cases. A group that was created
- * after the backup has no known index, and a second restore of the same backup would repeat the
- * tokens of the first restore. The number is therefore derived from the wall clock: it is the time
- * since the start of 2025, in units of 100 ns. No group sustains ten million entries per second, so
- * the indexes of an earlier group cannot have overtaken that clock. On 1 January 2027, the number
- * is 630 720 000 000 000. It fits into the 53 bits of a JavaScript integer until 2053.
+ * <p>Adding a fixed gap to the last known index would fail in two cases when a backup is restored.
+ * If the earlier group was created after the backup was taken, the backup contains no index for it.
+ * And a second restore of the same backup would repeat the tokens of the first restore. The number
+ * is therefore derived from the wall clock: it is the time since the start of 2025, in units of 100
+ * ns. No group sustains ten million entries per second, so the indexes of an earlier group cannot
+ * have overtaken that clock. On 1 January 2027, the number is 630 720 000 000 000. It fits into the
+ * 53 bits of a JavaScript integer until 2053.
  */
 public final class NewStart {
   private static final long EPOCH_MILLIS = 1_735_689_600_000L;
@@ -79,11 +80,12 @@ public final class NewStart {
    * Returns the id for a plain group (a group whose peers the application spawns itself) that may
    * replace an earlier group. The id is also the group's first index.
    *
-   * <p>All founding members must start at the same index, because two members that started with an
-   * empty log could otherwise elect a leader in term 1. This includes a founding member that learns
-   * of the group much later, from any other member. The index is encoded in the id because the id
-   * is the one value that every such message carries and every member stores. Ids from this method
-   * are even, whereas the randomly chosen ids of other plain groups are odd.
+   * <p>All founding members (the peers with which the group is first started) must start at the
+   * same index, because two members that started with an empty log could otherwise elect a leader
+   * in term 1. This includes a founding member that learns of the group much later, through a
+   * message from any other member. The index is encoded in the id because the id is the one value
+   * that every such message carries and every member stores. Ids from this method are even, whereas
+   * the randomly chosen ids of other plain groups are odd.
    *
    * @param highestKnown the highest term or index that the earlier group is known to have used; see
    *     {@link #after}

@@ -374,6 +374,7 @@ public final class RaftLog {
   }
 
   // Skipped commands: a SKIP entry makes all peers skip an earlier command instead of applying it.
+  // The leader appends such an entry at an operator's request when the command cannot be applied.
 
   /**
    * Returns the index of the {@code SKIP} entry that skips the command at {@code index}, or empty

@@ -17,7 +17,8 @@ import java.util.Objects;
  * @param group the group that the peer belongs to, or {@link GroupId#NONE} until the peer has
  *     bootstrapped or joined a group
  * @param initialConfiguration the first configuration of the group if this peer is a founding
- *     member, or {@link Configuration#NONE} if a leader added the peer later
+ *     member (one of the peers with which the group was first started), or {@link
+ *     Configuration#NONE} if a leader added the peer later
  * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced
  *     a new group}, it is the peer's previous group. For a peer without a group, it is the group
  *     that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}, if any

@@ -177,8 +177,8 @@ public final class Progress {
     }
     var wasSent = state == State.PROBE ? previous.equals(next.previous()) : next.isAfter(previous);
     // Never move back to entries that the follower has acknowledged. If the follower's disk has
-    // lost such entries, the follower must request a repair, for which the leader creates a new
-    // Progress.
+    // lost such entries, the follower must ask the leader to repair its log (RepairRequest), for
+    // which the leader creates a new Progress.
     if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {
       return false;
     }

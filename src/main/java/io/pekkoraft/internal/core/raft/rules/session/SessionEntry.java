@@ -49,7 +49,8 @@ public sealed interface SessionEntry {
   record KeepAlive(SessionId session, long lowestUnanswered) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
-      new SerialNumber(session, lowestUnanswered, lowestUnanswered); // Validates the range.
+      // The object is created only because its constructor checks the range of lowestUnanswered.
+      new SerialNumber(session, lowestUnanswered, lowestUnanswered);
     }
   }
 

@@ -162,6 +162,7 @@ public final class SessionTable {
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       discardReplyContents(
+          // Discard the reply contents of this session, because it exceeds the limit by itself.
           // Discarding the replies of other sessions would not free enough memory.
           applyingSession);
     }

@@ -19,9 +19,10 @@ public record SnapshotAck(
    * How a follower has handled a chunk.
    *
    * <p>{@link #BEHIND} and {@link #COPYING} occur only for a state machine that keeps its data on
-   * disk, such as the event store. The snapshot of such a state machine does not contain the data.
-   * The follower copies the data from another node, and can install the snapshot only when its data
-   * is at least as new as the snapshot.
+   * disk, such as the event store (the library's replicated storage for Pekko Persistence). The
+   * snapshot of such a state machine does not contain the data. The follower copies the data from
+   * another node, and can install the snapshot only when its data is at least as new as the
+   * snapshot.
    */
   public enum Decision {
     /**
