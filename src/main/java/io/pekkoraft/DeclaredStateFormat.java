@@ -50,9 +50,9 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
 
   /**
    * Returns the default snapshot format for {@code machine}. That is this format if the declared
-   * state type is a built-in type such as a collection, and {@link SnapshotFormat#serialized}
-   * otherwise. A state class of the application needs a serializer binding, because Pekko applies
-   * migrations only to classes with a binding.
+   * state type is a collection, an optional value, an enum or another JDK class, and {@link
+   * SnapshotFormat#serialized} otherwise. A state class of the application needs a serializer
+   * binding, because Pekko applies Jackson migrations only to classes with a binding.
    */
   static <S> SnapshotFormat<S> of(Serialization serialization, StateMachine<S> machine) {
     var type =

@@ -170,7 +170,10 @@ public abstract sealed class RaftException extends RuntimeException {
        * Other entities are not affected.
        */
       RECOVERY_FAILED,
-      /** A disk of the event store is nearly full. Reads and deletions are still served. */
+      /**
+       * A disk of the event store is nearly full. The event store still serves reads, and requests
+       * that delete data.
+       */
       DISK_FULL,
       /**
        * The cluster has evicted this node, that is, it has decided that the node must leave the
@@ -274,8 +277,8 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       VALUES_DISCARDED,
       /**
-       * The group was restored from a backup, or was deleted and created again, so the subscriber's
-       * index refers to a different log.
+       * The group was restored from a backup, or was deleted and created again, so the index after
+       * which the subscriber wants to continue refers to a different log.
        */
       OTHER_GROUP,
       /** The group has not reached the index after which the subscription should begin. */

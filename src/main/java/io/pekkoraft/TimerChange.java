@@ -37,9 +37,9 @@ public sealed interface TimerChange {
       requireNonNull(command, "command must not be null");
       requireValidName(name);
       if (delay.isNegative() && LegacyRules.areInEffect() || delay.compareTo(MAX_DELAY) > 0) {
-        // When replaying a command that release 0.3.0 accepted, use the exact message of that
-        // release, because a handler may have caught the exception and stored the message in its
-        // state.
+        // The legacy rules are in effect while a peer replays a command that release 0.3.0 wrote to
+        // the log (see LegacyRules). That release rejected a negative delay. Use its exact message,
+        // because a handler may have caught the exception and stored the message in its state.
         var range = LegacyRules.areInEffect() ? "from 0 to" : "at most";
         throw new IllegalArgumentException(
             String.format(

@@ -156,8 +156,8 @@ public record Problem(
     /** The leader has reached its limit of 16 384 commands that are waiting for a reply. */
     TOO_MANY_PENDING(Severity.ERROR),
     /**
-     * The leader accepts only reads and deletions, because it cannot form a quorum without a voter
-     * whose disk is full.
+     * The leader of an event store group accepts only reads and requests that delete data, because
+     * it cannot form a quorum without a voter whose disk is full.
      */
     WRITES_REFUSED(Severity.ERROR),
     /** A follower and the leader have different states after applying the same entries. */
@@ -227,8 +227,9 @@ public record Problem(
      */
     FILES_OUTVOTED(Severity.ERROR),
     /**
-     * A node is retaining writes that a replica copy, a backup or the archive (the continuous
-     * backup) still needs, and these writes are filling its disk.
+     * A node is retaining recent writes that are still needed to copy a replica to another node,
+     * for a backup, or for the archive (the continuous backup). These writes are filling the node's
+     * disk.
      */
     WRITES_RETAINED(Severity.WARNING),
     GROUPS_UNAVAILABLE(Severity.ERROR),
@@ -269,7 +270,8 @@ public record Problem(
 
     /**
      * A single replica occupies more than half of the space on its disk. Adding nodes does not make
-     * a replica smaller, so the event store needs larger disks or more groups.
+     * a replica smaller, because each replica holds all data of its Raft group. The event store
+     * needs larger disks, or more groups among which to divide its entities.
      */
     MORE_GROUPS_NEEDED(Severity.WARNING),
 
@@ -287,15 +289,17 @@ public record Problem(
     PROJECTION_FAILING(Severity.WARNING),
 
     /**
-     * A projection has missed events, for example because they were removed before it had processed
-     * them, and no operator has accepted that gap.
+     * A projection has missed events, for example because they were deleted and physically removed
+     * before it had processed them, and no operator has accepted the loss. See {@link
+     * ProjectionStatus.Gap}.
      */
     PROJECTION_INCOMPLETE(Severity.WARNING),
 
     /**
-     * Deleted events are being retained for a projection that has a stopped or paused instance.
-     * This delays the erasure of the events from the disks. If the retention period expires first,
-     * the projection misses these events.
+     * The event store keeps deleted events on its disks, because a projection with a stopped or
+     * paused instance has not processed them yet. This delays the erasure of the events from the
+     * disks. The events are kept only for a limited time (see {@link ProjectionStatus.HeldBack}),
+     * after which the projection misses them.
      */
     PROJECTION_HOLDS_DELETIONS(Severity.WARNING),
 

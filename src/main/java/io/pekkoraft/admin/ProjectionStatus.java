@@ -15,6 +15,12 @@ import org.apache.pekko.annotation.ApiMayChange;
  * are still served the old rows. The offsets and the view of a projection are stored in one of the
  * event store's Raft groups, which is called the projection's group below.
  *
+ * <p>A projection <em>skips</em> an event if it is told to continue without processing the event,
+ * for example after its handler has failed. The event store keeps a list of the skipped events. A
+ * projection <em>misses</em> an event if it does not process the event and that list has no record
+ * of it (see {@link Gap}). An operator <em>retires</em> an instance that is no longer needed with
+ * the command {@code pekko-raft ctl retire}.
+ *
  * @param state the instance state that needs the most attention, that is, the state declared last
  *     in {@link State} among the states of all instances
  * @param view the size of the projection's view, or empty if the projection has no view or its
@@ -25,7 +31,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  *     such as {@code uncovered:Order:512-1023}
  * @param skipped the number of events that the projection has skipped since it was created or
  *     rebuilt. Setting an offset manually counts as one skip
- * @param partitionOffsets the entries of a {@code MergeableOffset}, which all instances share
+ * @param partitionOffsets the entries of Pekko's {@code MergeableOffset}, which holds one offset
+ *     for each partition of a source such as a Kafka topic. All instances share these entries
  * @param rebuild the rebuild of the view, if one is in progress. The other components describe the
  *     rows that are served to readers, except that {@code state} also covers the instances of the
  *     rebuild
@@ -73,8 +80,8 @@ public record ProjectionStatus(
      */
     ACCEPTED,
     /**
-     * Events were removed before the projection had processed them, or the projection has skipped
-     * more events than its list of skipped events can hold.
+     * Deleted events were physically removed from the disks before the projection had processed
+     * them, or the projection has skipped more events than its list of skipped events can hold.
      */
     MISSED
   }
@@ -85,8 +92,8 @@ public record ProjectionStatus(
    * pekko-raft.event-store.erase-within}. Each Raft group of the event store counts its retained
    * events about once a second, and less often if there are many.
    *
-   * @param events the number of retained events, including the later deleted events of the same
-   *     entities
+   * @param events the number of retained events. If a deleted event of an entity is retained, the
+   *     count also includes that entity's later deleted events
    * @param since the time of the oldest deletion whose events are retained
    */
   public record HeldBack(long events, Instant since) {}
@@ -151,9 +158,10 @@ public record ProjectionStatus(
    *     that write them
    * @param waitsFor a human-readable description of what must happen before the switch, apart from
    *     catching up
-   * @param frozen true if events are currently not applied to the old rows. The old rows are
-   *     normally frozen for at most a few seconds before the switch, but they are frozen for the
-   *     whole rebuild if the view's source is not this event store
+   * @param frozen true if events are currently not applied to the old rows, so that the new rows
+   *     can catch up with them. The old rows are normally frozen for at most a few seconds before
+   *     the switch, but they are frozen for the whole rebuild if the view's source is not this
+   *     event store
    * @param abandonedSwitches the number of times that the old rows were frozen and then unfrozen
    *     again because the rebuild did not catch up
    */

@@ -73,8 +73,8 @@ public final class RaftAdmin {
   private final LeaderRouter router;
 
   /**
-   * True for a machine group, which is a group that {@code ClusterRaft} runs. The library places
-   * the peers of such a group on cluster nodes, so the application cannot change its members.
+   * True if {@code ClusterRaft} runs this group. The library places the peers of such a group on
+   * cluster nodes, so the application cannot change its members.
    */
   private final boolean isPlaced;
 

@@ -71,8 +71,9 @@ public final class RaftClient {
   private final Duration timeout;
 
   /**
-   * The time until which requests may additionally wait for a newly started group to elect its
-   * first leader, in nanoseconds by the clock of {@link #registry}.
+   * A newly started group is given extra time to elect its first leader, which is added to the
+   * timeout of each request. This field is the end of that period, in nanoseconds by the clock of
+   * {@link #registry}.
    */
   private final long startDeadline;
 
@@ -224,9 +225,10 @@ public final class RaftClient {
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      // A command is delayed while a new subscription to the group (see RaftGroup.subscribe) reads
-      // its start index. Send the close request through the same queue, so that it does not
-      // overtake such commands.
+      // While a new subscription to the group (see RaftGroup.subscribe) reads its start index, the
+      // registry queues this actor system's commands, so that the subscriber does not miss what
+      // they publish. Send the close request through the same queue, so that it does not overtake
+      // such commands.
       subscriptions
           .whenOpen(
               group,

@@ -382,9 +382,10 @@ public final class RaftGroup {
   }
 
   /**
-   * Returns a handle to a group whose peers are found by the {@code PeerLocator} that this node
-   * uses for the group. The set of peers may change at any time. The library's other packages call
-   * this method through {@code InternalGroups}.
+   * Returns a handle to a group whose peers are not listed in advance, but are looked up through
+   * the {@code PeerLocator} that this node has registered for the group. The set of peers may
+   * change at any time. The library's other packages call this method through {@code
+   * InternalGroups}.
    */
   private static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -605,9 +606,9 @@ public final class RaftGroup {
 
   /**
    * Returns the time of this node's monotonic clock, in nanoseconds from an arbitrary origin. The
-   * value is that of {@link System#nanoTime}, except in a test with {@code ManualTime} or in the
-   * simulator. Use it for a deadline that must agree with a timer of the group, such as the expiry
-   * of a lock.
+   * value is that of {@link System#nanoTime}, except in a test with Pekko's {@code ManualTime} or
+   * with the test kit's {@code Simulation}. Use it for a deadline that must agree with a timer that
+   * the group's state machine has started, such as the expiry of a lock.
    */
   public long nanoTime() {
     return PeerRegistry.get(admin.groupPeers().system()).nanoTime();

@@ -51,8 +51,8 @@ final class Claimant {
    *     block
    * @param losses the executor that completes {@link HeldLock#lost}. It provides a separate thread
    *     for each callback that blocks
-   * @param clientTimeout how long the command of a {@code tryAcquire} call may stay in the sender's
-   *     queue
+   * @param clientTimeout how long the command of a {@link Locks#tryAcquire} call may wait to be
+   *     sent in the queue of the {@link CommandSender}
    */
   record Environment(
       ActorRef<CommandSender.Message> sender,
@@ -103,8 +103,9 @@ final class Claimant {
      */
     DEADLINE,
     /**
-     * A {@code tryAcquire} call has received no reply within {@code pekko-raft.client.timeout}, so
-     * its command must be dropped if it is still queued.
+     * A {@link Locks#tryAcquire} call has received no reply within {@code
+     * pekko-raft.client.timeout}, so its command must be dropped if the {@link CommandSender} has
+     * not sent it yet.
      */
     NO_REPLY,
     /**
@@ -218,7 +219,8 @@ final class Claimant {
 
   /**
    * Withdraws a waiting claim because the node is shutting down. A claim that has not yet received
-   * a reply continues until the reply arrives, because its lock may be free.
+   * a reply continues until the reply arrives, because a shutdown only stops claims from waiting,
+   * and this claim may get its lock at once.
    */
   private Behavior<Message> onLeaveQueue() {
     leavesQueue = true;
@@ -320,8 +322,9 @@ final class Claimant {
   /**
    * Returns true if the log index of a reply is not higher than an index that the claim had seen
    * before it sent the command. This means that the group has lost all its data and has been
-   * bootstrapped again. Without this check, the claim would ignore each reply as outdated, and
-   * would keep renewing a lock in the new group that it never uses.
+   * bootstrapped again. {@link KnownClaim} ignores any reply whose index is not higher than the
+   * highest index that it has seen. Without this check, the claim would therefore keep renewing
+   * itself in the new group, but would never notice that it has been granted the lock there.
    */
   private boolean isFromNewGroup(Answered answered) {
     return answered.reply().index() <= indexBeforeSend;
@@ -457,8 +460,8 @@ final class Claimant {
   }
 
   private void startTimer(Signal signal, long time) {
-    // Use a delay of at least 1 ns, because a timer without a delay could move Pekko's ManualTime
-    // backward.
+    // Use a delay of at least 1 ns. In a test with Pekko's ManualTime, a timer without a delay
+    // could move the test's clock backward.
     timers.startSingleTimer(signal, Duration.ofNanos(Math.max(1, time - now())));
   }
 

@@ -227,8 +227,8 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
     inFlight++;
     var sentAt = clock.getAsLong();
     var command = (Command<Object>) send.command();
-    // Use the Scala API, because the Java variant passes the reply through the common pool, which
-    // the application can block.
+    // Use the Scala API, because the Java variant passes the reply through the JVM's common
+    // ForkJoinPool, which the application can block.
     getContext()
         .asScala()
         .<RaftClientRequest, Object>askWithStatus(

@@ -21,8 +21,9 @@ public final class HeldLock {
   private final Function<Signal, CompletionStage<Done>> end;
   private final CompletableFuture<LockException> lost = new CompletableFuture<>();
 
-  // These fields are volatile so that isHeld can read them on the caller's thread. Asking an actor
-  // would be unsafe, because its answer could be outdated after a pause of the process.
+  // These fields are volatile so that isHeld can read them on the caller's thread. Asking the actor
+  // that renews the lock would be unsafe, because the process could be paused while the answer is
+  // on its way, and the lock could expire meanwhile.
   private volatile long validUntil;
   private volatile boolean hasEnded;
 

@@ -9,13 +9,15 @@ import io.pekkoraft.lock.LockProtocol.Status;
  * period</em> starts at {@code renewedAt}, and is somewhat shorter than the time to live (see
  * {@link TimeToLive}).
  *
- * <p>Replies and notifications from the Raft group can overtake each other, so their log indexes
- * decide which report is the latest. Times are in nanoseconds of the client's monotonic clock. This
- * record is immutable.
+ * <p>The Raft group reports the claim's status in its replies to the claim's commands, and in a
+ * notification when it grants the lock to a waiting claim. Replies and notifications can overtake
+ * each other, so their log indexes decide which report is the latest. Times are in nanoseconds of
+ * the client's monotonic clock. This record is immutable.
  *
  * @param latest the report with the highest log index
  * @param renewedAt the time at which the last confirmed renewal was sent, or at which the claim was
- *     created. The group started the claim's current expiry timer after this time
+ *     created. The group removes the claim when a timer expires that each renewal restarts, and it
+ *     started the current timer after this time
  */
 record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
   /** Returns the state of a claim whose first request has not been sent yet. */

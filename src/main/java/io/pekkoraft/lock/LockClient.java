@@ -33,16 +33,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All waiting claims share one subscription to these notifications. The subscription starts
  * after a log index at which a claim was still waiting, so it includes the grant of that claim.
- * Another claim that was last seen waiting at a lower index may have been granted in between, so it
- * asks the group for its status again. If the subscription fails, all waiting claims ask again, and
- * the first reply that shows a waiting claim starts a new subscription.
+ * Another claim that was last seen waiting at a lower index may have been granted before the
+ * subscription's start, so that claim asks the group for its status again. If the subscription
+ * fails, all waiting claims ask again, and the first reply that shows a waiting claim starts a new
+ * subscription.
  */
 final class LockClient extends AbstractBehavior<LockClient.Message> {
   private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);
 
   /**
-   * The subscription is canceled when no claim has reported for this long that it is waiting. The
-   * value exceeds the longest interval between two renewals of a waiting claim.
+   * The subscription is canceled when no claim has reported for this long that it is waiting. A
+   * waiting claim reports this each time that the group confirms its periodic renewal, and the
+   * value exceeds the longest interval between two renewals.
    */
   private static final Duration UNSUBSCRIBE_AFTER = Duration.ofMinutes(1);
 

@@ -120,8 +120,8 @@ final class LockMachine extends StateMachine<LockTable> {
 
   /**
    * Builds the effect of one command. If the command is the first after a restore, the effect also
-   * removes all earlier claims and starts the waiting period in which no lock is granted, unless
-   * the lock table has never been used.
+   * removes all earlier claims, and starts the waiting period in which no lock is granted. There is
+   * no waiting period if the lock table has never been used (see {@link LockTable#afterRestore}).
    */
   private final class Change {
     private final long index;

@@ -27,9 +27,9 @@ record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open
    * table is empty, and grants no lock until it is {@linkplain #reopened reopened}.
    *
    * <p>If this table has never been used, the new table grants locks immediately. This exception is
-   * needed because {@code CommandContext.restoredAt()} also reports a restore for each new group
-   * that {@code ClusterRaft} runs. Such a group would otherwise have to wait before its first
-   * grant.
+   * needed because {@code CommandContext.restoredAt()} also reports a restore for a newly created
+   * group, which may replace a former group of the same name. Such a group would otherwise have to
+   * wait before its first grant.
    */
   LockTable afterRestore(long index) {
     return new LockTable(EMPTY.locks, index, restoredAt == UNUSED);

@@ -121,8 +121,8 @@ public final class Locks {
   public static Locks start(ActorSystem<?> system, RaftGroup group) {
     requireNonNull(system, "system must not be null");
     requireNonNull(group, "group must not be null");
-    // Build the UUID from ThreadLocalRandom so that simulated runs are repeatable. The simulator
-    // seeds this generator, but not the generator of UUID.randomUUID.
+    // Build the UUID from ThreadLocalRandom, so that the runs of the test kit's Simulation are
+    // repeatable. The simulation seeds this generator, but not the generator of UUID.randomUUID.
     var random = ThreadLocalRandom.current();
     var uuid = new UUID(random.nextLong(), random.nextLong());
     var config = system.settings().config();
@@ -178,8 +178,8 @@ public final class Locks {
             "close-locks",
             () -> {
               actor.tell(new LockClient.Close());
-              // Apply a timeout in real time, because the actor's own timeout never expires under
-              // ManualTime.
+              // Apply a timeout in real time, because in a test with Pekko's ManualTime the actor's
+              // own timeout would never expire.
               var limit = LockClient.CLOSE_TIMEOUT.plusSeconds(1).toMillis();
               return actorStopped
                   .copy()

@@ -26,15 +26,17 @@ record TimeToLive(Duration duration, double maxClockDrift) {
 
   /**
    * The minimum time to live. With this value and a clock drift of 5%, a holder has 1.8 s from
-   * sending a renewal until it must give up the lock. That time must cover an election, and the one
-   * second after which a client retries with another peer of the group.
+   * sending a renewal until it must give up the lock. If the group's leader fails, that time must
+   * cover both an election and the one second for which a client waits for a reply before it sends
+   * the renewal to another peer.
    */
   static final Duration MIN = Duration.ofSeconds(3);
 
   /**
    * The maximum time to live. It is also the period after a restore from a backup in which no lock
-   * is granted. A future version that lowers the maximum must not shorten that period, because
-   * locks granted by an older version may last this long.
+   * is granted, because the restored group does not know the locks that were granted after the
+   * backup, and must wait for them to expire. A future version that lowers the maximum must not
+   * shorten that period, because locks granted by an older version may last this long.
    */
   static final Duration MAX = Duration.ofMinutes(2);
 

@@ -34,7 +34,7 @@ public final class View<R> {
 
   /**
    * The maximum number of indexes in all tables of a view together. The number is limited because
-   * each commit to the view lists the indexes.
+   * each commit to the view contains a list of all indexes, and a commit has a limited size.
    */
   private static final int MAX_INDEXES = 128;
 

@@ -29,7 +29,10 @@ final class AppliedOracle {
   private final Map<LogIndex, Applied> applied = new TreeMap<>();
   private final Map<PeerId, LogIndex> lastApplied = new TreeMap<>();
 
-  /** For each snapshot, the commands that it includes, keyed by the index of the last command. */
+  /**
+   * For each snapshot, all commands that its state reflects, keyed by the log index of the last of
+   * these commands.
+   */
   private final Map<LogIndex, CommandHistory> histories = new TreeMap<>();
 
   /** The log index at which each command of a client session took effect. */

@@ -243,7 +243,8 @@ public final class Chaos {
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
       cluster.runFor(Duration.ofNanos(1 + random.nextLong(2 * faultInterval.toNanos())));
-      // Request a status so that the oracles (the checkers that observe the run) check it.
+      // Request a status and ignore it. The simulation checks each status that a peer reports, for
+      // example that its term and commit index have not decreased.
       cluster.status(randomPeer());
       for (var fault : Fault.values()) {
         if (random.nextDouble() < probabilities.get(fault)) {

@@ -122,7 +122,8 @@ final class Clients {
         onSuccess.accept(request);
       }
     } catch (AssertionError e) {
-      // Report the error, because throwing it here would stop the peer without failing the run.
+      // Report the error to the simulation. This callback runs inside the peer's actor, so throwing
+      // the error here would stop the peer without failing the run.
       shared.world().fail(e);
     }
   }

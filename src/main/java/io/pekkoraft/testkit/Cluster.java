@@ -79,9 +79,10 @@ public final class Cluster {
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
     var settings = PeerSettings.create(InternalLimits.allowedIn(config));
-    // A leader appends one no-op entry for each state check (a periodic comparison of the peers'
-    // states). Allow more no-ops than that, because several peers may act as leaders at once and
-    // clocks may run fast.
+    // The oracles (the checkers that observe the run) limit the number of no-op entries in a log. A
+    // leader appends one for each state check, which is a periodic comparison of the peers' states.
+    // Allow more no-ops than that, because several peers may act as leaders at once and clocks may
+    // run fast.
     var checkNanos = settings.limits().stateCheckInterval().toNanos();
     oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =

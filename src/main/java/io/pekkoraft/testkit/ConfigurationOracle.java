@@ -190,8 +190,9 @@ final class ConfigurationOracle {
    *       used again,
    *   <li>each such configuration in which the victim is a voter records the victim's incarnation,
    *       so that the group will notice the new disk, and
-   *   <li>the victim is not the last founding member that prevents the others from bootstrapping a
-   *       new group.
+   *   <li>the victim is not the last founding member (peer of the initial configuration) whose disk
+   *       shows that the group exists. The founding members would bootstrap a second group if all
+   *       of their disks were empty. See {@link DiskModels#isFounderThatHadData}.
    * </ul>
    */
   boolean canLoseDisk(PeerId victim) {
@@ -209,9 +210,10 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Returns the configurations that are in use or may be used again: those on the disks of {@code
-   * peers} from the commit index on, and those after the commit index that a peer has used but may
-   * not have stored yet.
+   * Returns the configurations that are in use or may be used again. A peer returns to an earlier
+   * configuration if the uncommitted entry of a later one is truncated. The result therefore
+   * consists of the configurations on the disks of {@code peers} from the commit index on, and the
+   * configurations after the commit index that a peer has used but may not have stored yet.
    */
   private Stream<Configuration> inUse(Collection<PeerId> peers) {
     var onDisk =

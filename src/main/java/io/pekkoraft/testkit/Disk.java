@@ -189,8 +189,9 @@ public final class Disk {
   }
 
   /**
-   * The data that an on-disk state machine keeps on this disk, in addition to the peer's journal
-   * and snapshots. The disk notifies the store of a power loss and of the end of all faults.
+   * The data that an {@code OnDiskStateMachine}, which keeps its state in files instead of in
+   * memory, stores on this disk in addition to the peer's journal and snapshots. The disk notifies
+   * the store of a power loss, and of the removal of all injected faults by {@link Disk#recover}.
    */
   interface Store {
     void losePower();
@@ -209,8 +210,9 @@ public final class Disk {
   }
 
   /**
-   * Decides at random whether an operation of the {@link Store} fails. A failure is recorded, so
-   * that the run does not fail if the peer on {@code node} stops because of it.
+   * Decides at random whether an operation of the {@link Store} fails. A simulated run normally
+   * fails if a peer stops by itself. This method therefore records the failure, which permits the
+   * peer on {@code node} to stop (see {@link #hasFailedWriteBy}).
    *
    * @param certainly true to make the operation fail regardless of the failure probability
    */
@@ -388,10 +390,11 @@ public final class Disk {
 
   /**
    * Returns true if the event is a {@code Completeness} event that was created before the journal's
-   * most recently detected loss of writes. Such an event records whether the journal contains
-   * everything that the peer has acknowledged, and the peer writes the last such event again after
-   * each compaction. The oracles (the checkers that observe the run) must not see that outdated
-   * copy, because it could make them treat the peer as repaired after the newer loss.
+   * most recently detected loss of writes (see {@link #loseEnd}). Such an event records whether the
+   * journal contains everything that the peer has acknowledged. The peer writes the last such event
+   * again after each log compaction, so it may repeat an event from before the loss. The {@link
+   * Oracles}, which check the run, must not see that outdated copy, because they would conclude
+   * that a leader has already restored the lost entries.
    */
   private boolean isFromBeforeLoss(Object event) {
     return event instanceof PeerEvent.Completeness recorded
@@ -472,8 +475,8 @@ public final class Disk {
 
   /**
    * Reverts the journal to an earlier state: drops up to {@code writes} synced writes from its end,
-   * and restores the events that the peer has deleted. The writes with which the peer was created
-   * and joined its group are never dropped.
+   * and restores the older events that the peer has deleted during log compaction. The writes with
+   * which the peer was created and joined its group are never dropped.
    */
   void loseEnd(int writes) {
     for (var i = 0;

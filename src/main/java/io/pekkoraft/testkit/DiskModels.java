@@ -77,8 +77,10 @@ final class DiskModels {
   }
 
   /**
-   * Returns true if the peer is a founding member whose disk belongs to the group. Such a peer
-   * prevents the other founding members from bootstrapping a new group if they lose their disks.
+   * Returns true if the peer is a founding member whose journal records that it has joined the
+   * group. A group is bootstrapped only after every founding member has reported an empty disk.
+   * Such a peer therefore prevents the other founding members from bootstrapping a second group if
+   * they lose their disks.
    */
   boolean isFounderWithData(PeerId peer) {
     return founders.contains(peer) && of(peer).hasGroup();
@@ -87,7 +89,8 @@ final class DiskModels {
   /**
    * Returns true if the peer is a founding member that either has the group's data, or has lost
    * that data and recorded an incarnation mismatch. A peer records a mismatch when the group
-   * reports that it knows the peer with a different disk.
+   * reports that it knows the peer with a different disk. In both cases, the peer refuses to take
+   * part in bootstrapping a second group.
    */
   boolean isFounderThatHadData(PeerId peer) {
     return isFounderWithData(peer) || founders.contains(peer) && of(peer).hasIncarnationMismatch();

@@ -34,8 +34,9 @@ final class ElectionOracle {
   private final Map<PeerId, Term> newestSentTerm = new TreeMap<>();
 
   /**
-   * The key under which a vote is recorded. The voter is identified by its disk instead of its id,
-   * because a peer that has lost its disk may vote again in the same term.
+   * The key under which a vote is recorded. The voter is identified by the model of its disk
+   * instead of by its peer id, because a peer that has lost its disk may vote again in the same
+   * term. {@link DiskModels} creates a new model after each such loss.
    */
   private record VoterInTerm(PersistentState disk, Term term) {}
 

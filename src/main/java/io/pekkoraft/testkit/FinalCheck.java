@@ -22,9 +22,10 @@ import java.util.Set;
  */
 final class FinalCheck {
   /**
-   * The longest delay of a state machine timer for which the check waits until the timer fires.
-   * Timers with a longer delay are only counted, because simulating each virtual second costs real
-   * time.
+   * The longest delay of a state machine timer for which the check waits until the timer fires. The
+   * check does not wait for longer timers, because simulating each virtual second costs real time.
+   * {@link #requireSamePendingTimers} only verifies that the peers still hold the expected number
+   * of them.
    */
   private static final Duration AWAITED_DELAY = Duration.ofSeconds(10);
 
@@ -135,12 +136,14 @@ final class FinalCheck {
   }
 
   /**
-   * Returns true if the group has a leader, no running member still reports a data loss, and all
-   * running members have the same last index and have committed and applied their whole log.
+   * Returns true if the group has a leader, no running member is still waiting for the repair of
+   * lost data, and all running members have the same last index and have committed and applied
+   * their whole log.
    *
    * <p>Equal applied indexes would not be enough: until a new leader commits an entry of its own
    * term, it is possible that no member has applied the last acknowledged entry. The logs are not
-   * compared while a state machine timer is pending, because they may then never stop growing.
+   * compared while a state machine timer is pending, because the leader may then keep appending
+   * entries that record the elapsed time or fire timers.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -160,9 +163,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks that each acknowledged command was applied. A command that was proposed only once, and
-   * was not also fired by a timer, must have been applied at most once, and not at all if it was
-   * rejected.
+   * Checks that each acknowledged command was applied. If only one client request proposed a
+   * command, and no state machine timer issued an equal command, the command must also have been
+   * applied at most once, and not at all if the request was rejected.
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();

@@ -80,15 +80,20 @@ final class LogOracle {
   }
 
   /**
-   * Returns the number of entries that leaders have appended on behalf of the state machine: to
-   * fire its timers, to record the elapsed time for them, or to raise its version. {@link Oracles}
-   * adds this number to its limit on the length of a log.
+   * Returns the number of entries that leaders have appended on behalf of the state machine. These
+   * entries fire its timers, record the elapsed time for the timers, or switch the group to a newer
+   * version of the state machine's rules. {@link Oracles} fails a run if a log has more entries
+   * than the known causes can explain, and counts these entries as explained.
    */
   long entriesForMachine() {
     return entriesForMachine.size();
   }
 
-  /** Returns the timers whose firing entry an operator has asked to skip. */
+  /**
+   * Returns the state machine timers that were skipped. A timer fires through a log entry, and an
+   * operator can ask the group to skip an entry that cannot be applied. The command of such a timer
+   * is never applied.
+   */
   Set<TimerEntry> skippedTimers() {
     var skipped =
         written.values().stream()
@@ -265,8 +270,8 @@ final class LogOracle {
    * Counts the entry toward {@link #entriesForMachine()} if it fires a timer, raises the state
    * machine's version, or is a clock entry, which records the elapsed time for pending timers. A
    * leader needs only one entry for each timer firing and version change, and one clock entry per
-   * second of elapsed time. Additional entries are not counted, so that they do not raise the limit
-   * on the length of a log.
+   * second of elapsed time. The entry's timestamp is therefore removed or rounded to seconds, so
+   * that redundant entries are equal and count only once.
    */
   private void countIfForMachine(LogEntry entry) {
     if (entry.kind() == LogEntry.Kind.TIMER || entry.kind() == LogEntry.Kind.VERSION) {

@@ -54,8 +54,9 @@ final class LogOrderCheck {
   /**
    * Creates a check against the commands in {@code log}.
    *
-   * @param keyOf returns the key of a command or query. A failure report lists only the commands
-   *     that have the same key as the offending request, and the commands of timers
+   * @param keyOf maps a command or query to a key of the test's choice, such as the id of the item
+   *     that it accesses. The key only shortens the failure report, which lists the commands that
+   *     have the same key as the offending request, and the commands of timers
    */
   LogOrderCheck(ReplayedLog log, Function<Object, ?> keyOf) {
     this.log = log;
@@ -74,8 +75,9 @@ final class LogOrderCheck {
    */
   void requireLinearizable(History history) {
     var all = history.operations();
-    // Match the operations in the order in which they returned. Equal commands compete for the same
-    // steps, so the operation that returned first must choose first.
+    // Match the operations in the order in which they returned. Several operations may have
+    // proposed equal commands, and each step can match only one of them. The operation that
+    // returned first cannot match a step after its return, so it must be matched first.
     var byReturn = all.stream().sorted(Comparator.comparingLong(Operation::returned)).toList();
     byReturn.stream().filter(operation -> !operation.isRead()).forEach(this::placeCommand);
     for (var steps : unexplained.values()) {
@@ -110,8 +112,8 @@ final class LogOrderCheck {
   }
 
   /**
-   * Matches each read to the oldest permitted state that produces its result. Choosing the oldest
-   * state leaves the most states available for later reads.
+   * Matches each read to the oldest state that produces its result and satisfies rule 3 of the
+   * class comment. Choosing the oldest state leaves the most states available for later reads.
    */
   private void placeReads(List<Operation> byReturn) {
     var seenAtReturn = new TreeMap<>(Map.of(0L, 0L));

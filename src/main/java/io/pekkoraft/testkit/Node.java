@@ -87,9 +87,9 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Adds to the number of events that the journal has replayed on this node. Replayed events all
-   * enter one mailbox at the same time, so {@link World} raises its limit on the size of a mailbox
-   * by this number.
+   * Adds to the number of events that the journal has replayed on this node. {@link World} fails a
+   * run if a mailbox grows beyond a limit. Replayed events all enter one mailbox at the same time,
+   * so {@code World} raises that limit by this number.
    */
   void countReplayedEvents(int events) {
     replayedEvents += events;
@@ -157,8 +157,9 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Adds to the simulated duration of the running task. Until the task completes, the node's clocks
-   * are ahead by this duration, because virtual time does not advance during a task.
+   * Adds to the simulated duration of the running task, for example to simulate a slow command
+   * handler. Virtual time does not advance during a task, so the node adds this duration to the
+   * readings of its own clocks until the task completes.
    */
   void addTaskTime(long nanos) {
     taskNanos += nanos;

@@ -134,8 +134,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
             ApplicationCode.call(
                 () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
-        // Report only a deterministic failure, because after any other failure the peer may still
-        // apply the command later.
+        // Report the command as applied only if the failure is deterministic, because every peer
+        // then fails in the same way and continues with the next entry. After a failure that may be
+        // specific to this process, the peer may execute the command again.
         if (failure.isDeterministic()) {
           reportApplied(context, command, Optional.empty(), observed);
         }
@@ -193,8 +194,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   /**
-   * Returns true if the peer can start the timers of the effect. Otherwise the peer will stop
-   * applying its log, and this method reports the problem to the oracles.
+   * Returns true if the peer can start the timers of the effect, which requires that it can
+   * serialize their commands. Otherwise the peer will stop applying its log, and this method
+   * reports the problem to the oracles.
    */
   private boolean canStartTimers(CommandContext context, Command<?> command, Effect<?, S> effect) {
     try {
@@ -292,8 +294,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       }
 
       /**
-       * Verifies a written snapshot with the wrapped format. This method must not call {@code
-       * read}, because that would replace the state that {@link #restored} uses.
+       * Verifies a written snapshot with the application's format. This method must not call this
+       * wrapper's {@code read}, because that would overwrite {@code lastReadFromSnapshot}, which
+       * {@link #restored} turns into the current state.
        */
       @Override
       public void verify(ObservedState<S> written, InputStream in) throws IOException {

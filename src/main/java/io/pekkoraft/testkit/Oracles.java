@@ -141,24 +141,25 @@ final class Oracles {
   }
 
   /**
-   * Sets the maximum number of no-op entries that leaders may have appended for their periodic
-   * comparison of the peers' states. The limit is a supplier because it grows with virtual time.
+   * Sets how many no-op entries a log may contain in addition to the one no-op of each new leader.
+   * A leader periodically appends a no-op to mark the index at which the peers compare their
+   * states. The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
   }
 
   /**
-   * Counts a request, such as a client's command or query. Each request raises the limit on the
-   * length of a log by one entry.
+   * Counts a request, such as a client's command or query. Each request permits one more log entry
+   * in {@link #requireBoundedLog}.
    */
   void countRequest() {
     requests++;
   }
 
   /**
-   * Counts a requested membership change. Each change raises the limit on the length of a log by
-   * two entries: the joint configuration and the new configuration.
+   * Counts a requested membership change. Each change permits two more log entries in {@link
+   * #requireBoundedLog}: the joint configuration and the new configuration.
    */
   void countConfigurationChange() {
     changes++;

@@ -37,7 +37,7 @@ public final class PeerProcess {
   private void updateReachablePeers() {
     if (node.isAlive()) {
       // Take the peer ids from the network, because shared.peers() does not include the peers that
-      // have joined later.
+      // were started after the simulation began.
       shared.world().runAs(node, () -> shared.network().others().forEach(peers::updateReference));
       shared.world().after(LOOKUP_INTERVAL.toNanos(), this::updateReachablePeers);
     }

@@ -267,8 +267,9 @@ final class PeerProcesses {
 
   /**
    * Marks each process that has had a failed disk write, so that the process is restarted if its
-   * peer stops later. This is necessary because a paused or busy process may notice the failure
-   * long after the disk has recovered.
+   * peer actor stops later. A peer stops itself after a failed write, but a paused or busy process
+   * may notice the failure long after the disk has recovered. The process would then stay down
+   * although all faults have been cleared.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()

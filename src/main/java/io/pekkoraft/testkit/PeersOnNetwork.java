@@ -54,12 +54,12 @@ final class PeersOnNetwork {
   }
 
   private void send(PeerId to, RaftMessage message) {
-    // Send the reads one by one, because a ReadBatch (several reads in one message) is only used
-    // within one process.
+    // Send the reads one by one, because in production a ReadBatch (several reads in one message)
+    // never crosses the network.
     if (message instanceof ReadBatch batch) {
       batch.reads().take().forEach(read -> send(to, read));
-      // GetLeadership is also only used within one process, so it is dropped if it is addressed to
-      // another process.
+      // In production, a peer receives GetLeadership only from its own process. Drop the message if
+      // it is addressed to another process.
     } else if (!(message instanceof GetLeadership) || to.equals(node.peer())) {
       carry(node.peer(), to, () -> deliver(to, message));
     }

@@ -107,8 +107,9 @@ final class PersistentState {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
-      // Remove the configurations after the snapshot's own configuration, up to the snapshot's
-      // index, because an installed snapshot may replace conflicting entries.
+      // Remove the configurations that lie after the snapshot's own configuration and at or before
+      // the snapshot's index. They can only come from uncommitted entries of this peer, which a
+      // snapshot from the leader has replaced.
       configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
@@ -132,8 +133,8 @@ final class PersistentState {
   }
 
   /**
-   * Returns true if the peer has lost the end of its log and has not been repaired, or if its
-   * current snapshot is missing from {@code files}.
+   * Returns true if the peer has lost the end of its log and no leader has restored the entries
+   * yet, or if the snapshot that its journal refers to is missing from {@code files}.
    */
   boolean isDamaged(SimulatedSnapshots files) {
     return isIncomplete || snapshot.filter(id -> !files.contains(id)).isPresent();
@@ -207,7 +208,8 @@ final class PersistentState {
 
   /**
    * Returns true if the log contained the position at any point during the last write. This differs
-   * from {@link #holds}, because one write may both append and truncate an entry.
+   * from {@link #holds}, because one write may both append and truncate an entry. The peer may
+   * still acknowledge such an entry when the write completes.
    */
   boolean heldInLastWrite(LogPosition position) {
     return holds(position) || removed.contains(position);

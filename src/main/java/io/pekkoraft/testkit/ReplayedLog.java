@@ -39,8 +39,9 @@ final class ReplayedLog {
   /**
    * A command that took effect, together with its result.
    *
-   * @param after the position in the clients' history of the last call or return that was recorded
-   *     before any peer applied the command
+   * @param after the moment at which the first peer applied the command, relative to the clients'
+   *     requests. The clients' {@code History} numbers all calls and returns consecutively, and
+   *     this value is the last number that it had assigned at that moment
    */
   record Step(AppliedCommand applied, Object result, long after) {
     long index() {
@@ -59,8 +60,9 @@ final class ReplayedLog {
   }
 
   /**
-   * Registers a release of the state machine that a test has deployed. The newest release answers
-   * all queries, and is preferred to an older release that has the same oldest version.
+   * Registers a release of the state machine that a test has deployed. The release with the highest
+   * version answers all queries. If two releases have the same oldest version, the command handler
+   * of the release with the higher version is kept.
    */
   void deployed(StateMachine<?> machine) {
     if (machine.version() > version) {
@@ -97,8 +99,8 @@ final class ReplayedLog {
       // Ignore the failure. The command succeeded on a peer, so the handler is not deterministic,
       // which StateOracle reports in more detail.
     } catch (StackOverflowError e) {
-      // Retry, because the handlers of some tests throw this error at random. A peer has already
-      // applied the command, so a retry can succeed.
+      // Retry, because some tests use handlers that throw this error at random, to simulate a
+      // failure of a single JVM. A peer has already applied the command, so a retry can succeed.
       apply(applied, after);
     }
   }

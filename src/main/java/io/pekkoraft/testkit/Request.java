@@ -22,8 +22,10 @@ public final class Request<R> {
   /**
    * Creates a request that has not been answered yet.
    *
-   * @param process the process to which the test handed the request, or null if the peer cannot be
-   *     reached. If the process is killed before the reply arrives, the outcome is unknown.
+   * @param process the client or peer process that is responsible for the reply. If the process is
+   *     killed before the reply arrives, the outcome is unknown. The value is null if the request
+   *     is addressed to a peer that is not running, and the caller must then answer the request at
+   *     once
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;

@@ -58,8 +58,8 @@ public final class SimulatedClient {
   private final ActorSystem<RaftClientRequest> client;
 
   /**
-   * The log index up to which this client has seen all writes. The result of a later session read
-   * must not be older than this index.
+   * The highest log index that this client's completed commands and session reads reflect. A later
+   * session read must return the state at this index or a newer state.
    */
   private long seenIndex;
 
@@ -134,8 +134,9 @@ public final class SimulatedClient {
     }
     if (message instanceof ClientMessage.ProposeOnce<?> once) {
       var number = once.number();
-      // Replace lowestUnanswered with a constant for this comparison, because its value may change
-      // when the same command is sent again.
+      // Identify the command by its session and sequence number only. The third field, the lowest
+      // sequence number for which the client still needs a reply, may change when the command is
+      // sent again, so it is replaced with a constant.
       var isNew = sent.add(new SerialNumber(number.session(), number.sequence(), 1));
       count(isNew ? "sent" : "sent again");
       positions

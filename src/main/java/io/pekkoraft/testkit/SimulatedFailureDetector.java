@@ -104,8 +104,9 @@ final class SimulatedFailureDetector {
     private boolean hasEnded(PeerId peer, long uid) {
       var last = lastPings.get(peer);
       var other = detectors.get(peer).node;
-      // In half of the crashes, simulate that the machine keeps running and refuses connections,
-      // which proves that the process has exited.
+      // For half of the crashed processes, simulate that their host keeps running and refuses
+      // connections, which proves that the process has exited. For the other half, the host is
+      // silent, so the crash is detected only by a ping from the restarted process.
       var refusesConnections =
           !other.isAlive()
               && (other.uid() + peer.hashCode()) % 2 == 0

@@ -215,8 +215,9 @@ public final class Simulation {
       try {
         run(test, trace);
       } catch (Error | RuntimeException second) {
-        // A StateDivergence is reported even if the two runs differ, because a handler that uses a
-        // clock or random numbers makes each run different.
+        // A StateDivergence (the same commands led to different states) is reported even if the two
+        // runs differ. Its usual cause is a handler that uses a clock or random numbers, which also
+        // makes each run different.
         if (second instanceof StateDivergence
             || trace.hash() == hashOnly.hash() && textOf(second).equals(textOf(first))) {
           throw failure(second, trace);

@@ -23,7 +23,8 @@ import java.util.function.Consumer;
  *
  * <p>The oracle keeps the state of the first peer that reaches a log index, and compares the states
  * of the other peers with that state. The kept states are {@linkplain SnapshotFormat#freeze frozen}
- * copies, that is, copies that later commands do not change. The oracle never releases them.
+ * copies, that is, copies that later commands do not change. The oracle keeps them for the whole
+ * run, and never calls {@link SnapshotFormat#release} for them.
  */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;
@@ -147,8 +148,9 @@ final class StateOracle {
 
   /**
    * Performs the check of {@link #requireRestorable} on the state that the command at {@code index}
-   * has produced. The check runs only for the first peer that reaches the index, and {@link
-   * StateRoundTripCheck} skips some changes of a large state.
+   * has produced. The check runs only for the first peer that reaches the index. To save time,
+   * {@link StateRoundTripCheck} checks a large state only after some of the commands that change
+   * it.
    */
   <S> void changed(LogIndex index, S state, SnapshotFormat<S> format) {
     if (index.isAfter(lastChanged)) {
@@ -218,7 +220,8 @@ final class StateOracle {
 
   /**
    * Returns true if the two states are equal. Not every state implements {@code equals}, so states
-   * with the same digest or the same serialized bytes also count as equal.
+   * with the same {@linkplain SnapshotFormat#digest digest} or the same serialized bytes also count
+   * as equal.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {

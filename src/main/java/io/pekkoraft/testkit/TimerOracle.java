@@ -40,8 +40,9 @@ final class TimerOracle {
   /**
    * A timer that has been started, and has neither fired nor been cancelled.
    *
-   * @param startNanos the virtual time at which a leader first read the timestamp of the command
-   *     that started the timer. The delay is measured from this time
+   * @param startNanos the virtual time from which the delay is measured. A leader stamps each
+   *     command with the time of its wall clock. This value is the virtual time at which a leader's
+   *     clock first returned the timestamp of the command that started the timer
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
     /**
@@ -106,9 +107,9 @@ final class TimerOracle {
       return;
     }
     if (timer.start() instanceof TimerChange.StartAt start) {
-      // Comparing the timestamps is sufficient. The caller checks that a leader has read the
-      // command's timestamp from its wall clock, so a timestamp at or after the timer's instant
-      // shows that a leader's clock has reached that instant.
+      // Comparing the timestamps is sufficient. applied() checks that each command's timestamp
+      // comes from a leader's wall clock, so a timestamp at or after the timer's instant shows that
+      // a leader's clock has reached that instant.
       violations.require(
           !applied.context().timestamp().isBefore(start.time()),
           "a timer never fires before its instant: %s, which began at index %s, has fired at %s",

@@ -79,8 +79,11 @@ public class Health implements Extension {
    *
    * <p>If only some of the event store's Raft groups have no quorum, and this node reaches a
    * majority of the nodes that store their replicas, the node stays ready, because no other node
-   * could serve those groups either. A node with a new data directory becomes ready only when
-   * another node could safely be stopped, so that a rolling restart does not continue too early.
+   * could serve those groups either.
+   *
+   * <p>A node with a new, empty data directory may replace a node whose replicas were lost. A
+   * rolling restart stops the next node as soon as this node is ready, which could cost a group its
+   * quorum. Such a node therefore becomes ready only when another node could safely be stopped.
    */
   public CompletionStage<HealthReport> ready() {
     return run(Check.READY);
@@ -147,9 +150,10 @@ public class Health implements Extension {
   }
 
   /**
-   * Returns true if the peer cannot reach a quorum, and a separate readiness condition decides
-   * whether that makes the node unready. The checks then ignore the peer and rely on that
-   * condition.
+   * Returns true if the peer cannot reach a quorum, and the library has chosen the nodes of the
+   * peer's group. For such groups, the library adds a {@linkplain #require condition} ({@code
+   * QuorumCondition}) that considers the groups together and decides whether a missing quorum makes
+   * the node unready. The checks then ignore the peer and rely on that condition.
    */
   private boolean isLeftToCondition(Explanation peer) {
     return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()

@@ -56,8 +56,9 @@ public final class EventStore {
   private final Placement placement;
 
   /**
-   * The databases of this node's replicas. This field and {@link #scrub} are empty on a node
-   * without a data directory, which stores no replicas and only sends requests to other nodes.
+   * The databases of this node's replicas. This field and {@link #scrub}, the background check for
+   * corruption, are empty on a node without a data directory. Such a node stores no replicas and
+   * only sends requests to other nodes.
    */
   private final Optional<NodeStore> replicas;
 
@@ -142,8 +143,9 @@ public final class EventStore {
     system.systemActorOf(
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
-    // 3. Start the services that a starting peer needs: copying a replica from another node, and
-    // the gate that decides whether this node accepts writes.
+    // 3. Start the services that a starting peer needs: the copying of a replica from another node,
+    // and the DurableWriteGate, which makes this node reject writes while the cluster is closed for
+    // a failover.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
@@ -164,8 +166,9 @@ public final class EventStore {
   /**
    * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. The clock
    * supplies the offsets that order all writes to the event store. If existing offsets are far
-   * ahead of the real time, the clock adds a bias to the time. The periodic call prevents that bias
-   * from shrinking while the node is idle.
+   * ahead of the real time, the clock adds a bias to the time, which it derives from the distance
+   * between the highest known offset and the time. On an idle node, that distance would shrink as
+   * time passes, so the periodic call advances the highest known offset.
    */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(

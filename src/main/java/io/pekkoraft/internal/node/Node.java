@@ -36,8 +36,9 @@ import org.apache.pekko.actor.typed.Extension;
  */
 public final class Node implements Extension {
   /**
-   * The path of a setting that marks a node as started by the {@code migrate} command. Only such a
-   * node may use a data directory that contains an unfinished migration.
+   * The path of a setting that marks a node as started by the {@code migrate} command, which copies
+   * the data of another Pekko Persistence plugin into the event store. Only such a node may use a
+   * data directory in which that copy is unfinished.
    */
   public static final String MIGRATING = "pekko-raft-migration";
 
@@ -77,9 +78,8 @@ public final class Node implements Extension {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
     }
 
-    // 2. Start the placement, which assigns replicas to nodes. It rejects a data directory that was
-    // written in another mode, for example without Pekko Cluster if this node runs in a cluster.
-    // The mode depends on which of this library's configuration files the application includes.
+    // 2. Start the placement, which assigns replicas to nodes. A node in a Pekko Cluster rejects a
+    // data directory that was written without Pekko Cluster, and the reverse.
     var setup =
         storeSettings
             .map(it -> it.placementSetup(replicas, environment))

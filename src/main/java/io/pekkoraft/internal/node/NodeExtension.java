@@ -58,10 +58,11 @@ public final class NodeExtension extends ExtensionId<Extension> {
 
   /**
    * Returns true if the actor system needs a node. A test that uses Pekko's in-memory persistence
-   * plugins needs no node, because these plugins replace the replicated journal. They do not
-   * replace the application's own Raft state machines, however. A node that is configured without
-   * the replicated journal, and so runs only such state machines, therefore starts even in such a
-   * test, provided that its data directory is temporary.
+   * plugins needs no node, because these plugins replace the replicated journal (this library's
+   * Pekko Persistence plugin). They do not replace the application's own Raft state machines,
+   * however. A node that is configured without the replicated journal runs only such state
+   * machines. It therefore starts even in such a test, provided that it is configured to use a
+   * temporary data directory.
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -72,10 +73,13 @@ public final class NodeExtension extends ExtensionId<Extension> {
   }
 
   /**
-   * Waits up to 30 seconds for a node with a temporary data directory to become ready, if the node
-   * runs alone. A cluster node runs alone if it has no seed nodes and only one replica per group,
-   * and it then joins itself first. Without this wait, tests could fail, because the first election
+   * Waits up to 30 seconds for a node with a temporary data directory, as tests use, to become
+   * ready, if the node runs alone. Without this wait, tests could fail, because the first election
    * can take longer than the 3 seconds for which Pekko's test kit waits for a reply.
+   *
+   * <p>A node runs alone if it does not use Pekko Cluster, or if it has no seed nodes and only one
+   * replica per group. In the second case, this method first makes the node form a cluster of its
+   * own.
    */
   private static void awaitIfAlone(ActorSystem<?> system, Node node) {
     if (Placement.isClusterNode(system)) {

@@ -7,9 +7,9 @@ import java.util.function.Predicate;
  * Decides which deleted events must be retained for projections. Without this rule, an entity that
  * deletes its events, for example after a snapshot, could remove them before a slow projection has
  * read them. A retained event is no longer visible to its entity, but its keys stay in the database
- * until every projection that needs the event has processed it, or until the retention expires. The
- * code calls such events <em>held back</em>. The sweep (the background removal of deleted keys)
- * checks each event with {@link #keeps}.
+ * until every projection that needs the event has processed it, or until the deletion has reached a
+ * maximum age. The code calls such events <em>held back</em>. The sweep (the background removal of
+ * deleted keys) checks each event with {@link #keeps}.
  *
  * <p>A deletion is identified by the offset of the write that performed it. An offset is the
  * position of a write in the order of all writes to the event store. For example, suppose that
@@ -17,11 +17,13 @@ import java.util.function.Predicate;
  * removed. The events deleted at offset 150 may be removed unless a {@link Hold} covers them. The
  * events deleted at offset 210 are retained.
  *
- * @param holds how far each projection has processed each feed that it reads
+ * @param holds how far each projection has processed each {@link Feed} (such as the events with one
+ *     tag) that it reads
  * @param knownTo the offset up to which {@code holds} is valid: the projections' positions were
  *     read after all deletions up to this offset. A later deletion may affect a projection that has
  *     started since, so its events are retained
- * @param expiredTo the offset up to which deletions no longer wait for projections
+ * @param expiredTo the offset up to which deletions no longer wait for projections, for example
+ *     because they have reached the maximum age
  */
 public record DeletionHolds(List<Hold> holds, long knownTo, long expiredTo) {
   /**

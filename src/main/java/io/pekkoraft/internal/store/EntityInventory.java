@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * @param version an opaque value that changes whenever the entity gets a new event, a different
  *     newest snapshot or a new durable state, or is repaired
- * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0;
- *     see {@link EventPage#erasedAt}
+ * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
+ *     deletion takes a sequence number of its own, as an event does; see {@link EventPage#erasedAt}
  * @param firstEvent the sequence number of the first stored event, or the highest sequence number
  *     plus one if there are no events
  * @param snapshots the stored snapshots, newest first
@@ -23,11 +23,12 @@ import java.util.Optional;
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
  * @param repairedAt the offset of the last repair or reset that invalidated earlier reads of the
  *     entity, or 0; see {@link EventRequest.Fenced}
- * @param lastOffsets for each {@link Feed} that contains one of the requested events, the durable
- *     state or the state's tombstone, the highest offset of those entries. The key is the hash of
- *     the feed's {@code FeedTopic}
- * @param unreadTo 0 if all requested events were read. Otherwise, the events up to this offset were
- *     skipped because of a size limit, and must be assumed to have any tag
+ * @param lastOffsets for each {@link Feed} that contains one of the requested events (those in
+ *     {@link EventRequest.Inspect#events}), the durable state or the state's tombstone, the highest
+ *     offset of those entries. The key is the hash of the feed's {@code FeedTopic}
+ * @param unreadTo 0 if all requested events were read. Otherwise, a size limit was reached, and the
+ *     events up to this offset were not read. They are missing from {@code lastOffsets}, so the
+ *     caller must assume that they may have any tag
  * @param lastGap the highest sequence number in the requested range that has no event although an
  *     earlier event in the range exists, or 0 if no such number was found
  */

@@ -14,8 +14,9 @@ import java.util.List;
  * @param deletedTo the sequence number up to which the events are deleted. If this number reaches
  *     the start of any page but the first, a concurrent deletion has overtaken the replay, and the
  *     replay is incomplete
- * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0.
- *     The entity's state was empty at this sequence number
+ * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
+ *     deletion takes a sequence number of its own, as an event does. The entity's state was empty
+ *     at this sequence number
  */
 public record EventPage(
     List<EventRecord> events,

@@ -61,9 +61,9 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Returns the maximum time in milliseconds for which the writer may delay its reply, if that time
-   * is longer than the usual delay of a {@link Watch}. The client extends its timeout by this time.
-   * The default is 0.
+   * Returns the maximum time in milliseconds for which the writer may delay its reply. The client
+   * extends its timeout by this time. The default is 0, which also suits a {@link Watch}, because
+   * the writer holds a watch for less than the client's usual timeout.
    */
   default long holdMillis() {
     return 0;
@@ -214,9 +214,9 @@ public sealed interface EventRequest<R> {
 
     /**
      * Returns the offsets that this write stores for projection instances, provided that the write
-     * changes nothing else on which a {@link WaitingRead} depends. Otherwise, the result is empty,
-     * and the writer evaluates all waiting reads of the projection's view (its read model in the
-     * event store) again.
+     * changes nothing else on which a {@link WaitingRead} depends. The writer then evaluates only
+     * those waiting reads again that wait for these offsets. If the write may change anything else,
+     * the result is empty, and the writer evaluates all waiting reads of the projection again.
      */
     default Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.empty();
@@ -506,10 +506,11 @@ public sealed interface EventRequest<R> {
    * @param keepsState true to keep a durable state that has the same persistence id
    * @param repairedAt see {@link Fenced#repairedAt}. If the value is not {@link #UNFENCED} and
    *     {@code keepsState} is false, the deletion itself counts as a repair
-   * @param isRemoval true if projections that start later ignore the entity, as they do after
-   *     {@code delete-entity} and {@code erase}. If false, as for a cleanup, those projections
-   *     report the deleted events as a gap (events that were removed before the projection read
-   *     them)
+   * @param isRemoval true if projections that start later ignore the entity, as they do after the
+   *     operator commands {@code delete-entity} and {@code erase}. If false, as when a cleanup
+   *     class deletes all events and snapshots like Pekko's {@code EventSourcedCleanup}, those
+   *     projections report the deleted events as a gap (events that were removed before the
+   *     projection read them)
    */
   record DeleteEntity(
       String persistenceId,
@@ -696,11 +697,14 @@ public sealed interface EventRequest<R> {
 
   /**
    * Removes keys that an earlier deletion has hidden but not yet removed from the database. The
-   * writer submits this request on its own. A caller that waits for the projections to process the
-   * deleted events also sends it repeatedly.
+   * writer submits this request on its own. The keys of deleted events are retained until the
+   * projections have processed those events, so a caller that waits for the removal sends this
+   * request repeatedly.
    *
    * @param holds the positions of the projections, which determine the deleted events that must be
-   *     retained. If empty, the group uses only the information that it has itself
+   *     retained. If empty, the only group of a store reads the positions from its own data,
+   *     whereas one of several groups treats the positions as {@linkplain DeletionHolds#UNKNOWN
+   *     unknown}
    */
   record Sweep(String persistenceId, Optional<DeletionHolds> holds)
       implements Housekeeping<SweepRequests.Swept> {
@@ -837,16 +841,17 @@ public sealed interface EventRequest<R> {
    * @param numbers the range of sequence numbers to read. It applies only to {@link
    *     Feed.Kind#EVENTS_BY_ID}
    * @param seen the offset from which the query has resumed. The request fails with a {@link
-   *     SequenceConflict} unless this offset was imported by a migration or belongs to the group's
-   *     history. For example, the offset of a write that a restore has discarded is rejected
+   *     SequenceConflict} unless this offset was imported by a migration or belongs to the writes
+   *     that the group has committed and not lost. For example, the offset of a write that a
+   *     restore has discarded is rejected
    * @param maxBytes the size limit of the page. Regardless of this limit, the first entry may have
    *     up to {@link FeedPage#MAX_BYTES} bytes
    * @param isForProjection true if the page includes deleted events that are retained for
    *     projections, and reports a {@linkplain FeedPage#hasGap gap} if events have already been
    *     removed
-   * @param removedTo for a projection, the offset up to which removals of whole entities are
-   *     ignored. The page omits the events of entities that were removed up to this offset, and
-   *     does not report them as a gap
+   * @param removedTo for a projection, the offset up to which removed entities are ignored. An
+   *     entity is removed by a {@link DeleteEntity} with {@code isRemoval}. The page omits the
+   *     events of entities that were removed up to this offset, and does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -913,9 +918,9 @@ public sealed interface EventRequest<R> {
    * @param slice any slice of the group
    * @param after the offset after which writes are reported. The result lists the topics of those
    *     writes, which identify the feeds that may have new entries
-   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Waiting for a watermark
-   *     advances the clock from which the group assigns offsets, so the value must not be in the
-   *     future
+   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Offsets are derived from a
+   *     clock (see {@link Offsets}), and waiting for a watermark advances the group's clock to that
+   *     offset, so the value must not stand for a time in the future
    * @param waits true if the writer delays the reply for a limited time until the condition in
    *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
    *     that does not wait is linearizable

@@ -151,7 +151,8 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
    * @param instance the key of the projection instance that reads the feed, or empty if no instance
    *     reads it
    * @param offset the offset up to which all entries have been processed. It is 0 before the first
-   *     entry, and empty if the stored offset is not a {@code Sequence}
+   *     entry, and empty if the projection has stored another type of offset than Pekko's {@code
+   *     Sequence}, which is the type that this store's queries deliver
    */
   public record Position(Feed feed, Optional<String> instance, OptionalLong offset) {
     /**

@@ -103,8 +103,8 @@ public final class FeedRequests {
    *
    * @param after the offset up to which the projection has processed the events
    * @param acceptedTo the offset up to which the application or an operator has accepted that
-   *     events are missing. This does not cover the events of entities that were removed after this
-   *     offset
+   *     events are missing. The acceptance does not cover the events of an entity that was removed
+   *     as a whole after this offset, even if the events themselves have lower offsets
    * @param removedTo the projection ignores all entities that were removed as a whole at or before
    *     this offset
    */

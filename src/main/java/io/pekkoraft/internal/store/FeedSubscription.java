@@ -18,8 +18,8 @@ import java.util.Optional;
  *     feed
  * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request that the query would send after a write to its feed. The writer executes
- *     this request up to the last offset in its reply. It is empty if the query could not use the
- *     resulting page
+ *     this request up to the last offset in its reply. The value is empty if the query is unlikely
+ *     to use the resulting page, for example because it is still catching up
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {

@@ -15,11 +15,13 @@ import java.util.Optional;
  *
  * @param watermark the offset at or below which the group will commit no further write
  * @param lastOffset the offset of the last committed write. It is at most the watermark
- * @param lastBatch the number of a batch of writes. A replica that has applied this batch contains
- *     all committed writes
+ * @param lastBatch the number of a batch, which is the unit in which the writer replicates writes
+ *     through Raft. A replica that has applied this batch contains all writes up to {@code
+ *     lastOffset}
  * @param boundary an offset at which a finite query can stop without delivering only some of the
- *     events of an atomic write. It is equal to or shortly after the offset for which the reader
- *     has waited, and is valid once the watermark has reached the awaited offset
+ *     events of an atomic write. It is equal to or shortly after {@link
+ *     EventRequest.Watch#atLeast}, the offset for which the reader has waited, and is valid once
+ *     the watermark has reached that offset
  * @param topics the hashes of the tags, entity types and persistence ids that were written after
  *     the reader's offset, so that only the affected queries need to fetch. It is absent if the
  *     writer no longer remembers these writes, in which case all queries must fetch. It is also

@@ -28,11 +28,11 @@ public final class ImportRequests {
    *     They are added to the existing records
    * @param refusedOffsets the offsets of this slice from which the source store has rejected
    *     queries, because it had lost the writes with those offsets
-   * @param gapSet a number that identifies the complete set of gaps of this slice, which may be
-   *     spread over several requests. Gaps that were stored with a different number, for example by
-   *     an earlier import, no longer apply
-   * @param gaps ranges of offsets that no write of this slice has had in the exported history. The
-   *     ranges do not overlap
+   * @param gapSet a number that identifies the complete list of {@code gaps} of this slice, because
+   *     that list may be spread over several requests. Gaps that were stored with a different
+   *     number, for example by an earlier import, no longer apply
+   * @param gaps ranges of offsets that the source store has not assigned to any write of this
+   *     slice. A query that resumes from such an offset is rejected. The ranges do not overlap
    */
   public record ImportSlice(
       int slice,
@@ -62,8 +62,8 @@ public final class ImportRequests {
    * yet. The highest sequence number of the id becomes {@code deletedTo}.
    *
    * @param deletedTo the sequence number up to which the events are deleted
-   * @param erasedAt the sequence number that was used up by the last deletion of the whole entity,
-   *     or 0 if there was no such deletion
+   * @param erasedAt the sequence number of the last deletion of the whole entity, which takes a
+   *     number of its own as an event does, or 0 if there was no such deletion
    * @param firstOffset the offset at which queries for persistence ids list this id, or 0 to use
    *     the offset of the id's next event
    * @param exists false if the entity has been deleted as a whole, so that only its tombstone is

@@ -28,9 +28,10 @@ public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
   /**
-   * The step size of the clock bias, in microseconds. If the offsets are far ahead of the actual
-   * time, for example after a clock fault, they stay ahead by a multiple of this value. See {@code
-   * HybridClock}.
+   * The step size of the clock bias, in microseconds. The bias is the amount that a group adds to
+   * the actual time when it creates offsets. It lets offsets keep advancing with the time if they
+   * are already far ahead, for example after a clock fault, and is a multiple of this value. See
+   * {@code HybridClock}.
    */
   public static final long BIAS_STEP_MICROS = 20_000_000;
 

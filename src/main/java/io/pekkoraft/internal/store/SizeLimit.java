@@ -19,13 +19,14 @@ public enum SizeLimit {
   STATE(32, "A durable state", "Divide the entity into smaller ones."),
   /**
    * The limit for the change that a view's handler makes for one envelope. A view is a read model
-   * that a projection maintains in the event store. It counts the keys that the handler reads, and
-   * the rows that the handler writes together with their index entries.
+   * that a projection maintains in the event store. The limit counts the keys that the handler
+   * reads, and the rows that the handler writes together with their index entries.
    */
   VIEW_CHANGE(32, "The change of a view", "Change fewer rows for one envelope."),
   /**
-   * The limit for one snapshot. A large snapshot is stored in pieces, and a single batch must be
-   * able to delete all of the pieces, which takes 23 bytes for each piece.
+   * The limit for one snapshot. A large snapshot is stored in pieces, each under its own key. The
+   * size is limited because the deletions of all these keys, at 23 bytes each, must fit into a
+   * single Raft command.
    */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
   /** The limit for any request that is sent between nodes. */

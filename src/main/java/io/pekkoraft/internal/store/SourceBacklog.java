@@ -28,8 +28,8 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
    * position.
    *
    * @param timestamp the time at which the entry was written, in milliseconds since 1970. It is 0
-   *     if the time is unknown, or if the search stopped early because it had passed too many
-   *     entries of other slices
+   *     if the time is unknown, or if the search stopped early. The search stops early after it has
+   *     passed too many index entries of slices outside the feed's range
    * @param lastOffset an offset that the position must reach before it can be up to date, unless
    *     entries are removed. It is the offset of the last entry up to the target, or a lower offset
    *     if the search stopped early

@@ -17,9 +17,10 @@ import java.util.Optional;
 public record StateRecord(
     long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
   /**
-   * The write id of an administrative write, such as a deletion by a cleanup tool. An actor may
-   * normally overwrite its own deletion with a state of the same revision, but it cannot overwrite
-   * a deletion that has this write id.
+   * The write id of an administrative write, such as a deletion by a cleanup tool. The store
+   * normally accepts a state with the same revision as a deletion from the same actor system,
+   * because Pekko can reuse that revision for the next command. A deletion that has this write id
+   * cannot be overwritten in that way.
    */
   public static final long ADMIN_WRITE_ID = 0;
 

@@ -23,7 +23,8 @@ public final class SweepRequests {
    * @param isComplete true if the keys of all deleted data have been removed, and no projection
    *     still has to process the deletion of the durable state
    * @param holders the projections for which the sweep is waiting. The list is empty if the sweep
-   *     is complete, or if it only needs further batches to finish
+   *     is complete, or if it has only reached its size limit and must be repeated for the
+   *     remaining keys
    */
   public record Swept(boolean isComplete, List<String> holders) {
     public static final Swept COMPLETE = new Swept(true, List.of());
@@ -34,9 +35,9 @@ public final class SweepRequests {
    * writer answers from its memory.
    *
    * @param slice any slice of the group to ask
-   * @param awaitedTo the offset up to which the caller is waiting for deletions to be swept, which
-   *     makes the writer examine those deletions without delay. If it is 0, the reply may be stale
-   *     and does not need a quorum
+   * @param awaitedTo the offset (position in the order of all writes) up to which the caller is
+   *     waiting for deletions to be swept. This makes the writer examine those deletions without
+   *     delay. If it is 0, the reply may be stale and does not need a quorum
    * @param isForced true if the deletions up to {@code awaitedTo} must be swept without waiting for
    *     projections
    */
@@ -56,7 +57,8 @@ public final class SweepRequests {
    * The result of {@link ReadHeld}: the deleted events that an event group retains for projections.
    *
    * @param sweptTo an offset such that no deletion at or below it still has retained events
-   * @param holders the projections for which events are retained, as of the writer's last count
+   * @param holders the projections for which events are retained, as of the last time that the
+   *     writer examined the retained events
    */
   public record Held(long sweptTo, List<Holder> holders) {}
 

@@ -29,15 +29,17 @@ public final class WaitRequests {
    * @param text a description in full sentences, for the error message if the wait times out
    * @param asOf the last offset of the stored data in which the reason was found
    * @param awaited the offset that a projection instance must commit before the answer can change.
-   *     It is empty if no ordinary commit can help, for example because the instance has not
-   *     started
+   *     It is empty if the reader is not waiting for the offset of a particular instance, for
+   *     example because the instance has not started. The writer then evaluates the request again
+   *     after a change of the projection that does more than advance offsets
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 
   /**
    * A long poll with which a projection instance of the named view learns that a reader is waiting,
-   * and that it should therefore commit without delay. The result is true as soon as a reader waits
-   * for the view, or false if no reader has arrived after some time.
+   * and that it should therefore commit the events that it has processed without waiting for more.
+   * The result is true as soon as a reader waits for the view, or false if no reader has arrived
+   * after some time.
    */
   public record WatchWaits(String name) implements WriterRead<Boolean> {
     @Override

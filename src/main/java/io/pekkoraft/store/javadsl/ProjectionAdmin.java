@@ -240,7 +240,8 @@ public final class ProjectionAdmin {
    * Checks that the rebuild may be finished, and returns the number of the build (the set of
    * offsets and rows) that it is filling. Unless {@code force} is true, the rebuild must read all
    * tags and entity types of the served build, which readers currently use. A rebuild in which no
-   * instance has started yet passes this check, because it keeps the sources of the served build.
+   * instance has started yet passes this check, because the event store knows what a rebuild reads
+   * only once its instances have started.
    */
   private static long buildToFinish(ProjectionState served, boolean force) {
     var rebuild = served.rebuilding().orElseThrow(() -> noRebuild(served.name()));
@@ -330,10 +331,11 @@ public final class ProjectionAdmin {
               if (hasGap) {
                 return gaps.accept();
               }
-              // Record the operator's consent to missing events even though no gap (deleted events
-              // that the rebuild needs) was found. The check covers only the sources that the store
-              // knows so far, and there may be more: an instance may have been rejected, may be
-              // starting, or may add an entity type.
+              // No deleted events that the rebuild needs were found, but the check covers only the
+              // tags and entity types that the store knows so far. An instance that has not managed
+              // to start yet, or that adds an entity type, may read others. For a forced rebuild,
+              // record the operator's consent, so that such an instance may start even if it finds
+              // deleted events.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -365,9 +367,9 @@ public final class ProjectionAdmin {
                         .thenAccept(ProjectionAdmin::requireIdle)
                         .thenCompose(done -> clear(state, true)))
             .thenCompose(done -> reader.stored(name).state(Optional.empty()))
-            // The Clear request names the build (the set of offsets and rows) that readers were
-            // using. If a concurrent rebuild replaced that build first, the request had no effect,
-            // so drop the projection again.
+            // The Clear request that clear() has sent names the build (the set of offsets and rows)
+            // that readers were using. If a concurrent rebuild replaced that build first, the
+            // request had no effect, so drop the projection again.
             .thenCompose(
                 after ->
                     after.header().origin() == ProjectionState.Origin.REBUILT

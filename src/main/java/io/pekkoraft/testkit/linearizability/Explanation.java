@@ -4,9 +4,9 @@ import java.util.StringJoiner;
 
 /**
  * Creates the text that explains a failed or undecided linearizability check. The text starts from
- * the {@link Prefix} (partial linearization) with which the search came furthest. It lists the last
- * operations of that prefix, the resulting state, and the result that the state machine would
- * return for the operations that could come next.
+ * the {@link Prefix} (partial linearization) that explains the longest part of the history (see
+ * {@link Search#furthest}). It lists the last operations of that prefix, the resulting state, and
+ * the result that the state machine would return for the operations that could come next.
  */
 final class Explanation<S> {
   private static final int MAX_LISTED_OPERATIONS = 10;

@@ -35,9 +35,10 @@ record Prefix<S>(
     int length) {
 
   /**
-   * Returns the earliest position at which any pending operation returned, or {@link
-   * Operation#NEVER} if no operation is pending. An operation that was called after this position
-   * cannot come next, because the operation that had already returned must precede it.
+   * Returns the earliest return of any pending operation, as a position in the {@link History},
+   * which numbers all calls and returns consecutively. Returns {@link Operation#NEVER} if no
+   * operation is pending. An operation that was called after this position cannot come next,
+   * because the operation that had already returned must precede it.
    */
   long deadline() {
     return pending.isEmpty() ? Operation.NEVER : pending.first().returned();

@@ -18,8 +18,10 @@ import java.util.TreeSet;
  *
  * <p>Two prefixes with the same remaining operations and the same state have the same {@link
  * Prefix.MemoKey}, and normally only one of the two needs to be extended (Lowe's memoization).
- * However, the two prefixes may contain different unknown operations. A prefix is therefore dropped
- * only if it contains all the unknown operations of an earlier prefix with the same memo key.
+ * However, the two prefixes may contain different unknown operations, and each such operation can
+ * be used only once. A prefix is therefore dropped only if it contains all the unknown operations
+ * of an earlier prefix with the same memo key, because that earlier prefix can then be extended in
+ * every way in which the dropped one could.
  */
 final class Search<S> {
   /**
@@ -133,7 +135,8 @@ final class Search<S> {
 
   /**
    * Returns the complete linearization if the search has {@link #found} one. Otherwise returns the
-   * prefix that came furthest, which is the prefix with the latest {@link Prefix#deadline}.
+   * prefix that explains the longest part of the history. That is the prefix with the latest {@link
+   * Prefix#deadline}, the earliest return of an operation that the prefix does not contain.
    */
   Prefix<S> furthest() {
     return furthest;
@@ -150,7 +153,8 @@ final class Search<S> {
   }
 
   private void extendByCommands(Prefix<S> prefix) {
-    // Queue the operation that returned first as the last task, because the newest task runs first.
+    // Iterate from the last return to the first. The newest task runs first, so the search then
+    // tries the operation that returned first before the others.
     for (var next : prefix.pending().descendingSet()) {
       if (!next.isRead()) {
         extendBy(next, prefix);

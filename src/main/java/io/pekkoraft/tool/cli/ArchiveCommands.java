@@ -256,9 +256,10 @@ final class ArchiveCommands {
     @Override
     public Integer call() {
       var entity = archive.entity(ctl, scratch, progress, qualified(id), time);
-      // Check for an erasure (the physical removal of deleted data) only after the download. The
-      // download may take a long time, and the check must also find an erasure that happened in the
-      // meantime.
+      // An erasure (`ctl erase`) permanently removes deleted data from the nodes, for example for
+      // the GDPR, and a restore from the archive must not undo it by accident. Check for an erasure
+      // only after the entity has been read from the archive. The read may take a long time, and
+      // the check must also find an erasure that happened in the meantime.
       if (!mayUndoErasure && archive.read(ctl, planner -> planner.mayHaveErasedSince(time))) {
         throw new CommandException(
             ExitCode.FAILED,

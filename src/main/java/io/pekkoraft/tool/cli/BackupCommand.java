@@ -114,8 +114,9 @@ final class BackupCommand {
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
-     * The request timeout. It is longer than the time that the contacted node waits for another
-     * node, so that the node's more specific error arrives first.
+     * The request timeout. The contacted node fetches parts of the backup from other nodes. This
+     * timeout is longer than the time that it waits for such a node, so that its more specific
+     * error arrives first.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

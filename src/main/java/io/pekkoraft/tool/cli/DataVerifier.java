@@ -21,8 +21,9 @@ import java.util.Optional;
  *
  * <p>The verifier checks the journal (the write-ahead log that all Raft peers of the node share),
  * the snapshot that each peer would load, the databases of the event store (the replicated storage
- * for the application's Pekko Persistence data), and the files in the {@code placement} directory.
- * Other persistent actors may use the same journal, so not every persistence id belongs to a peer.
+ * for the application's Pekko Persistence data), and the small files in the {@code placement}
+ * directory, in which the node records its part in the cluster. Other persistent actors may use the
+ * same journal, so not every persistence id belongs to a peer.
  */
 final class DataVerifier {
   private final ReadOnlyDataDir data;

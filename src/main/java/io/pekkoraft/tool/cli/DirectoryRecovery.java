@@ -93,9 +93,10 @@ final class DirectoryRecovery {
 
   /**
    * The options that let peers vote again although they have lost the end of their log. The indexes
-   * of the lost entries are then used again. The tool cannot determine whether the application
-   * relies on unique log indexes, so the operator must accept this explicitly with {@code
-   * --reuse-indexes}.
+   * of the lost entries are then used again for other entries, which breaks an application that
+   * uses log indexes as fencing tokens, for example. The tool cannot determine whether the
+   * application relies on unique log indexes, so the operator must accept the reuse explicitly with
+   * {@code --reuse-indexes}.
    */
   static final class VoteAgain {
     @Option(
@@ -120,8 +121,8 @@ final class DirectoryRecovery {
 
   /**
    * Prepares the recovery that the options select, without changing any file. The caller must close
-   * {@code data} before it runs the change of the returned recovery, because {@code data} holds the
-   * lock of the directory.
+   * {@code data} before it runs {@link QuorumRecoveryOption#change()}, which edits the files,
+   * because {@code data} holds the lock of the directory.
    *
    * @param output the command through which any damage that prevents a recovery is printed
    * @throws CommandException if the selected recovery is not possible for this directory
@@ -242,7 +243,8 @@ final class DirectoryRecovery {
             planOf(peers.stream().map(it -> row(it.name(), it.log().last(), false)))),
         notes,
         () -> {
-          // Check again, because the operator may have taken a long time to confirm.
+          // Check again that the target directory does not exist, because the operator may have
+          // taken a long time to confirm.
           requireNew(target);
           // Copy the snapshots, which is slow, before writing the logs. If a copy fails, the new
           // directory then contains no group that could start.
@@ -279,9 +281,10 @@ final class DirectoryRecovery {
   }
 
   /**
-   * Creates a plan with the given rows, one for each affected group, and an empty id. The id only
-   * serves to detect an outdated plan, and the lock of the data directory keeps this plan up to
-   * date while the operator reviews it.
+   * Creates a plan with the given rows, one for each affected group, and an empty id. A running
+   * cluster uses the id of a plan to detect that the plan has become outdated before the operator
+   * confirmed it. This plan needs no id, because the data directory stays locked while the operator
+   * reviews the plan.
    */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
     return new RecoveryPlan("", List.of(), rows.toList());

@@ -82,8 +82,9 @@ final class EraseCommand extends EntityCommands.InNamespace {
   }
 
   /**
-   * Deletes the entity before the erasure starts. An entity that has already been deleted is not an
-   * error, so that the command can be repeated.
+   * Deletes the entity before the erasure starts. The method first requests a preview, which
+   * reports what would be deleted, and then deletes the entity only if it is still unchanged. An
+   * entity that has already been deleted is not an error, so that the command can be repeated.
    *
    * @throws CommandException if the store has no record of the entity, or if the entity was written
    *     between the preview and the deletion
@@ -92,9 +93,10 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var cleanup = CleanupScope.ofId(CleanupScope.Data.ENTITIES, entity);
     var planned = preview(cleanup).with(Status.PLANNED);
     if (planned.isEmpty()) {
-      // There is nothing to delete, so the entity is either already deleted or unknown. A deleted
-      // entity still has its sequence numbers, so a preview that also resets those numbers
-      // distinguishes the two cases.
+      // There is nothing to delete, so the entity is either already deleted or unknown. The store
+      // keeps the highest sequence number of a deleted entity, and RESET_NUMBERS would remove that
+      // number. A preview with this option therefore lists a change for a deleted entity, but not
+      // for an unknown one.
       if (preview(cleanup.with(RepairOption.RESET_NUMBERS)).changes().isEmpty()) {
         throw new CommandException(
             ExitCode.FAILED, entity + " is not stored. Check the id and the namespace.");

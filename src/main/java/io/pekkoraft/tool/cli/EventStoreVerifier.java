@@ -37,9 +37,10 @@ final class EventStoreVerifier {
 
   /**
    * True if the directory belongs to an event store that runs in one JVM, without a cluster. Only
-   * then is it an error if the database is ahead of the local Raft log. In a cluster, a crash or a
-   * replica copy from another node can leave batches in the database that only the logs of other
-   * nodes contain.
+   * then is it an error if the database is ahead of the local Raft log. In a cluster, the database
+   * may contain batches that only the logs of other nodes have: the node may have crashed after it
+   * applied a committed batch but before it synced its own log, or it may have copied the database
+   * from another node.
    */
   private boolean isOnlyReplica;
 

@@ -56,9 +56,9 @@ import picocli.CommandLine.Parameters;
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /**
-   * The request timeout. It is longer than the time that the node waits for the event store's Raft
-   * groups and for a consistent cut (the state of all groups at one instant), so that the node's
-   * more specific error arrives first.
+   * The request timeout. Before the node sends the backup, it waits until the event store's Raft
+   * groups are available and until it has captured the state of all groups at one instant. This
+   * timeout is longer than that wait, so that the node's more specific error arrives first.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

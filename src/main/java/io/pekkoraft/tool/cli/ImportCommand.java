@@ -88,8 +88,9 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   }
 
   final String run(MigrationSource source, RaftStorage journal, boolean isFinal) {
-    // Append to the report file instead of overwriting it. One command may copy several times, and
-    // a later copy may check only the new rows, so it would not report the earlier findings again.
+    // Append to the report file instead of overwriting it. With --ask, one command copies several
+    // times, and a later copy may check only the new rows of the source, so it would not report the
+    // problems in the earlier rows again.
     try (var report =
         new PrintWriter(
             reportFile == null

@@ -31,9 +31,11 @@ final class JournalVerifier {
    * @param snapshot the snapshot that the peer would load, or empty if the log was never compacted
    * @param base the position before the first entry of the log
    * @param last the position of the last entry, or {@code base} if the log has no entries
-   * @param isComplete false if the peer has lost writes and has not been repaired yet
-   * @param lastBatch the highest number of any batch of event store writes that was appended to the
-   *     log, or 0 if the journal contains no such batch
+   * @param isComplete false if the peer has lost writes and no leader has restored them yet
+   * @param lastBatch the highest batch number that was appended to the log, or 0 if the journal
+   *     contains no batch. Only the groups of the event store (this library's storage for Pekko
+   *     Persistence) replicate their writes as numbered batches; {@link EventStoreVerifier}
+   *     compares this number with the peer's database
    */
   record Summary(
       Optional<PeerIdentity> identity,

@@ -146,8 +146,9 @@ final class PlacementCommands {
   }
 
   /**
-   * Returns the label for a node's former data directory. A node that has restarted with an empty
-   * disk has two data directories in the placement, and both have the node's name.
+   * Returns the label for a node's former data directory. The placement assigns replicas to data
+   * directories rather than to nodes. A node that has restarted with an empty disk therefore
+   * appears twice under the same name: with its lost directory and with its new one.
    */
   private static String oldDisk(String node) {
     return node + " (old disk)";
@@ -225,8 +226,9 @@ final class PlacementCommands {
     }
 
     /**
-     * Waits for one poll interval, and returns the current placement. Returns {@code known} if the
-     * fetched placement has an older version, which can happen when a different node answers.
+     * Waits for one poll interval, and returns the current placement. The placement has a version
+     * that increases with each change. This method returns {@code known} if the fetched placement
+     * has an older version, which can happen when a different node answers.
      */
     final PlacementStatus next(PlacementStatus known) throws InterruptedException {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -272,9 +274,9 @@ final class PlacementCommands {
     }
 
     /**
-     * Estimates the number of replicas that are left to move, as the total number by which the
-     * running data directories exceed the average. The estimate is at least 1 until the placement
-     * is balanced, and 0 after that.
+     * Estimates the number of replicas that are left to move. The estimate sums, over the running
+     * nodes, the replicas that each node holds in excess of the average. It is at least 1 until the
+     * cluster reports that no further moves are needed, and 0 after that.
      */
     private static int estimateReplicasLeft(PlacementStatus placement) {
       if (placement.balanced()) {

@@ -74,7 +74,8 @@ final class RepairCommands {
      * {@code --json}, a single report is printed: the result if the changes were applied, and
      * otherwise the preview.
      *
-     * @return the exit code, which indicates a failure if any change was rejected or skipped
+     * @return the exit code, which indicates a failure if any change was rejected because it needs
+     *     {@code --force}, or was skipped because its entity has been written since the preview
      */
     final int run(RepairReport preview, Supplier<RepairReport> apply) {
       var planned = preview.with(Status.PLANNED);
@@ -149,8 +150,8 @@ final class RepairCommands {
       var preview =
           CleanupRun.previewAll(
               after -> {
-                // The ids are listed in the order of their slices, so the slice of the last id
-                // measures the progress.
+                // The node lists the persistence ids in the order of their Pekko slices (1024 hash
+                // buckets), so the slice of the last id measures the progress.
                 var slice = after.map(Slices::sliceOf);
                 slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
                 return post(

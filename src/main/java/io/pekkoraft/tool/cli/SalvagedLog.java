@@ -103,7 +103,8 @@ final class SalvagedLog implements PeerEventListener {
    * Returns the events of a new journal that contains the usable data, and that makes the peer the
    * only member of a new group.
    *
-   * @param forced the peer's identity in the new group
+   * @param forced the identity that the peer will have, which names the new group and lists the
+   *     peer as its only member
    */
   List<PeerEvent> toEvents(PeerIdentity forced) {
     Term term = last().term();

@@ -101,9 +101,9 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
    * former group is known to have used.
    */
   void writeLogTo(OfflineNode node) {
-    // The new identity is derived from the peer's former identity, which includes the id of its
-    // former group. Use the new group's id for that former id too, because the journal event that
-    // contains the real former id may have been lost.
+    // NewGroup.ofSurvivor needs the peer's former identity, from which it takes the peer's
+    // incarnation (the id of its disk) and the id of the former group. The journal events with
+    // these values may have been lost, so use the new group's random id as a placeholder for both.
     var id = NewGroup.randomId();
     var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
     var group = NewGroup.ofSurvivor(name.group(), id, name.id(), before);

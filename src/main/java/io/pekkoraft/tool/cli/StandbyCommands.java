@@ -54,7 +54,8 @@ final class StandbyCommands {
 
   /**
    * A picocli mixin for the option {@code --coordination}, which all commands of a standby share.
-   * The option specifies the location through which the standby's nodes coordinate.
+   * The option specifies the directory or S3 location in which the standby's nodes exchange their
+   * coordination files.
    */
   static final class Location {
     @Option(

@@ -106,8 +106,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     if (peer.isIncomplete()) {
       return "incomplete";
     }
-    // Report "unknown" if a file that all peers share is damaged, because that damage may affect
-    // any peer.
+    // Report "unknown" if the report lists damage that belongs to no single peer, such as a corrupt
+    // part of the write-ahead log that all peers share. That damage may affect any peer.
     return report.damages().isEmpty() ? "intact" : "unknown";
   }
 

@@ -27,8 +27,8 @@ import java.util.SortedSet;
  *
  * @param timestampMillis the time of this frame, in milliseconds since 1970
  * @param isolated the peers that {@link FaultInjection} has disconnected from the other peers
- * @param batchLatencies the latencies of the batches of log entries that the leader has applied
- *     since the previous frame
+ * @param batchLatencies a summary of how long batches of log entries took from the start of their
+ *     replication until the leader had applied them. It covers the batches since the previous frame
  */
 record GroupStateJson(
     String group,

@@ -13,8 +13,9 @@ import java.util.TreeMap;
 
 /**
  * Records when the ticket office demo's cluster completes each {@link Step} of its recovery after a
- * node has been killed. {@link FailoverMonitor} updates the timeline, and the demo's web page
- * displays it. Points in time are in milliseconds since 1970. This class is not thread-safe.
+ * node has been killed. The demo sells the seats of shows, with one sharded entity for each show.
+ * {@link FailoverMonitor} updates the timeline, and the demo's web page displays it. Points in time
+ * are in milliseconds since 1970. This class is not thread-safe.
  */
 final class FailoverTimeline {
   private final ObservedNode killed;
@@ -25,7 +26,10 @@ final class FailoverTimeline {
   private Optional<Audit> audit = Optional.empty();
 
   enum Step {
-    /** A majority of the nodes is running, and one of these nodes is the Raft leader. */
+    /**
+     * A majority of the nodes is running, and one of these nodes leads the Raft group that {@link
+     * NodeObserver} tracks.
+     */
     LEADER,
     /** Pekko Cluster has removed the killed member. */
     REMOVED,

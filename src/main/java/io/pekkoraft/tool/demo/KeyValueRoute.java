@@ -46,8 +46,8 @@ public final class KeyValueRoute extends AllDirectives {
   public static final int MAX_VALUE_BYTES = 1024 * 1024;
 
   /**
-   * The response header that contains the log index of the state that was read. A client can start
-   * a watch after that index to receive the later changes.
+   * The response header that contains the log index of the state that was read. A client can pass
+   * that index to {@code GET /watch} to receive the later changes.
    */
   private static final String INDEX_HEADER = "Raft-Index";
 

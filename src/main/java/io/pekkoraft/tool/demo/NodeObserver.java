@@ -55,8 +55,8 @@ final class NodeObserver {
   record RolePeriod(long from, String role, long term) {}
 
   /**
-   * A shard of Pekko Cluster Sharding, with the names of the shows whose entities are running in
-   * the shard.
+   * A shard of Pekko Cluster Sharding, with the ids of the entities that are running in the shard.
+   * Each entity sells the seats of one show, and its id is the show's name.
    */
   record Shard(String id, List<String> shows) {}
 

@@ -79,8 +79,9 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Finds a free Artery port for a node, such that the port of the library's TCP transport (this
-   * port plus {@code port-offset}) is free too.
+   * Finds a free Artery port for a node. The library sends its Raft messages over its own TCP
+   * transport, which listens on the Artery port plus the setting {@code port-offset}, so that port
+   * must be free too.
    */
   private int freePort() {
     var offset = config.getInt("pekko-raft.node.tcp.port-offset");
@@ -108,8 +109,9 @@ final class TicketOfficeNodes {
     nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
     nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
     nodeSettings.put("pekko-raft.data-dir", slot.data().toString());
-    // Disable the separate port for health checks on the nodes. If such a port is configured, the
-    // demo's HTTP server listens on it.
+    // The setting probes-port opens a second HTTP port for health checks and metrics. Disable it on
+    // the nodes, because the demo's HTTP server in this process already listens on that port if it
+    // is configured.
     nodeSettings.put("pekko-raft.http.probes-port", 0);
     return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))

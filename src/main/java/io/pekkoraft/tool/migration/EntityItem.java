@@ -18,8 +18,8 @@ import java.util.Set;
  * the code that checks and writes the data exists only once. Payloads remain serialized.
  *
  * <p>When all items of an id are read in one stream, as by {@link RaftStorage#read}, they have this
- * order: the deletion, the events from oldest to newest, the snapshots from newest to oldest, and
- * the durable state.
+ * order: the {@link Deletion} that records up to which sequence number events were deleted, the
+ * events from oldest to newest, the snapshots from newest to oldest, and the durable state.
  */
 public sealed interface EntityItem {
   /** Returns a description of the item for use in messages, such as "event 7". */
@@ -104,8 +104,9 @@ public sealed interface EntityItem {
 
   /**
    * Records that the events up to and including {@code sequenceNr} have been deleted, and that
-   * their sequence numbers must not be reused. A source may also emit a deletion after an event
-   * that still exists: see {@link SourceRow}.
+   * their sequence numbers must not be reused. A source may also emit this item after an event that
+   * still exists, if only a later event is marked as deleted. The item then stands for that one
+   * missing sequence number (see {@link SourceRow}).
    */
   record Deletion(long sequenceNr) implements EntityItem {
     /**
@@ -124,12 +125,14 @@ public sealed interface EntityItem {
   }
 
   /**
-   * The head record of an entity in an export file, that is, the entity's sequence numbers. This
-   * item precedes the entity's events. The offset of its {@link SourceRow} may be 0.
+   * The head record of an entity, which states how far the entity's events have been deleted. Only
+   * an export file (written by {@code ctl export}) yields this item, which precedes the entity's
+   * events. The offset of its {@link SourceRow} is the offset at which the query for persistence
+   * ids lists the entity, or 0 to use the offset of the entity's first imported event.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
-   * @param erasedAt the sequence number that the last deletion of the whole entity used up, or 0 if
-   *     there was no such deletion
+   * @param erasedAt the sequence number of the last deletion of the whole entity, which takes a
+   *     number of its own as an event does, or 0 if there was no such deletion
    * @param exists false if the whole entity has been deleted and not written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */

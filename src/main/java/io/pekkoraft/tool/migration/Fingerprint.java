@@ -33,10 +33,11 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
    * state.
    *
    * @param last the highest sequence number or revision, or -1 if there are no rows
-   * @param count the number of rows, excluding rows that only record a deletion of events or the
-   *     entity's sequence numbers
+   * @param count the number of rows, excluding {@link EntityItem.Deletion} and {@link
+   *     EntityItem.Head} rows, which only record which sequence numbers have been deleted
    * @param hash the sum of the rows' hashes, to which the hashes of later rows can be added
-   * @param maxBytes the size of the largest row, which determines how many rows are fetched at once
+   * @param maxBytes the size of the largest row, from which a source decides how many rows it can
+   *     fetch at once
    */
   public record Rows(long last, long count, long hash, long maxBytes) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);

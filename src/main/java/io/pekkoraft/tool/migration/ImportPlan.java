@@ -36,8 +36,9 @@ import java.util.stream.Stream;
  */
 final class ImportPlan {
   /**
-   * The maximum number of persistence ids that are checked in one query. The check holds no rows in
-   * memory, so this limit can be higher than the limit for copying.
+   * The maximum number of persistence ids for which the second step of planning reads the source in
+   * one query. That step holds no rows in memory, so this limit can be higher than the number of
+   * ids that {@link JournalImport} copies together.
    */
   private static final int IDS_PER_CHECK = 512;
 

@@ -61,8 +61,8 @@ public final class JournalImport implements AutoCloseable {
   private final PassRunner passes;
 
   /**
-   * The tables that hold the plan and the rows that the source has sorted. They are deleted when
-   * this run is closed.
+   * The on-disk tables that hold the plan and any rows that the source has to sort during its scan.
+   * They are deleted when this run is closed.
    */
   private final DiskTables temporaryTables;
 
@@ -196,8 +196,9 @@ public final class JournalImport implements AutoCloseable {
           IdChange.missingRows(part, chunk),
           (row, rows) -> {
             var before = copied.get(row.id());
-            // Skip a deletion that follows an existing event, because storing it would delete that
-            // event too. Its sequence number becomes a gap in the entity's history.
+            // A Deletion row stands for an event that the source has marked as deleted. Storing it
+            // deletes all events up to its sequence number, so skip it if an earlier event of the
+            // entity still exists. Its sequence number becomes a gap in the entity's history.
             var isGap = row.item() instanceof EntityItem.Deletion && before.events().count() > 0;
             if (!isGap) {
               batch.add(scan.rules().renamed(row));
@@ -221,8 +222,8 @@ public final class JournalImport implements AutoCloseable {
    * Performs the final copy, verifies the result, and removes the mark of the unfinished import, so
    * that the application can start on the target. The old application must have been stopped.
    *
-   * @throws IllegalStateException if the source is a standby database, or if the source and the
-   *     target are not equal after the copy
+   * @throws IllegalStateException if the source is a standby database (a replica that may lack the
+   *     latest writes), or if the source and the target are not equal after the copy
    */
   public CopyTotals finish() {
     CopyFailures.require(
@@ -236,9 +237,12 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
-          // Save the offsets before removing the mark as well as afterward. If the process is
-          // killed right after the removal, the next run compares the target with these offsets,
-          // and so recognizes that the removal may have been the only write since.
+          // Record the target's last offsets in the import log both before and after the mark is
+          // removed. Without the mark, a later run accepts the target only if these offsets show
+          // that no application has written to it. The removal is itself a write, and changes the
+          // offsets. If the process is killed right after it, the offsets that were saved before
+          // let the next run recognize that the removal may have been the only write (see
+          // ImportLog.isEndInDoubt).
           log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());

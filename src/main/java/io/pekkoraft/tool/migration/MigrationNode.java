@@ -93,15 +93,17 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
           given
               .withOnlyPath(path)
               .withoutPath(METRICS_CLASS)
-              // Omit the settings of the backup archive, because a restore from the archive would
-              // mistake an unfinished copy for complete data.
+              // Omit the settings of the archive (the continuous backup), so that this node does
+              // not back up an unfinished copy. A restore would mistake such a backup for complete
+              // data.
               .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }
-    // Set the request timeouts of Pekko's reliable delivery to zero, so that they pass
-    // ReliableDeliveryCheck, which fails the startup unless they are shorter than the journal's
-    // write timeout. The values have no other effect, because this node runs no producer.
+    // At startup, ReliableDeliveryCheck requires the request timeouts of Pekko's reliable delivery
+    // to be shorter than the journal's write timeout. Set these request timeouts to zero, so that
+    // the check passes whatever write timeout the application has configured. The values have no
+    // other effect, because this node does not use reliable delivery.
     for (var queue : ReliableDeliveryCheck.QUEUES) {
       config = config.withValue(queue + ".request-timeout", ConfigValueFactory.fromAnyRef("0s"));
     }

@@ -30,8 +30,9 @@ public record PassRunner(Progress progress) {
   private static final int THREADS = 16;
 
   /**
-   * The average number of rows per id that a full chunk may have. If the ids have more rows, the
-   * chunk contains fewer ids.
+   * The number of rows per id from which the row limit of a chunk is derived. A chunk ends when it
+   * has the maximum number of ids, or this many rows for each of those ids. For example, a chunk of
+   * at most 64 ids also ends when its ids have 2048 rows in total.
    */
   private static final int ROWS_PER_ID = 32;
 

@@ -175,9 +175,10 @@ public final class RaftStorage {
 
   /**
    * Returns true if the removal of the mark may have been the only write since {@link #lastOffsets}
-   * returned {@code earlierOffsets}. This is the case if exactly one Raft group has a new last
-   * offset, and that offset belongs to the slice (one of Pekko's 1024 partitions of the persistence
-   * ids) in which the mark is stored.
+   * returned {@code earlierOffsets}. Each offset encodes the slice (one of Pekko's 1024 partitions
+   * of the persistence ids) of the id that was written. The result is therefore true if exactly one
+   * Raft group has a new last offset, and that offset has the slice of the id under which the mark
+   * is stored.
    */
   boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
     var now = lastOffsets();
@@ -247,8 +248,9 @@ public final class RaftStorage {
   }
 
   /**
-   * Marks the target as an unfinished import if it is empty and has no mark yet. This prevents an
-   * application from starting on the empty target if the import then rejects the source.
+   * Marks the event store as an unfinished import if it is empty and has no mark yet. An import
+   * normally sets the mark only after it has validated its source. Calling this method first
+   * prevents an application from starting on the empty store if that validation fails.
    */
   public void markIfEmpty() {
     if (mark().isEmpty() && isEmpty()) {

@@ -15,8 +15,9 @@ final class RowBatch {
   private static final int MAX_BYTES = 512 << 10;
 
   /**
-   * The maximum number of rows of one persistence id in a batch. The event store would classify an
-   * append of more events as a large write ({@code Workload.LARGE_WRITE}), which is slower.
+   * The maximum number of rows of one persistence id in a batch. The event store would treat an
+   * append of more events as a large write ({@code Workload.LARGE_WRITE}), which it handles
+   * separately from ordinary writes, and more slowly.
    */
   private static final int MAX_ROWS_OF_ID = 256;
 
@@ -38,7 +39,8 @@ final class RowBatch {
       flush();
     }
     var rows = rowsById.computeIfAbsent(row.id(), absent -> new ArrayList<>());
-    // A later deletion includes all earlier deletions of the same id.
+    // A Deletion row deletes all events up to its sequence number, so it makes the earlier Deletion
+    // rows of the same id redundant.
     if (row.item() instanceof EntityItem.Deletion) {
       rows.removeIf(earlier -> earlier.item() instanceof EntityItem.Deletion);
     }

@@ -114,7 +114,8 @@ public record RowRules(
    * name.
    *
    * @throws IllegalStateException if the row needs renaming although the operator has not allowed
-   *     it. This can happen if the running application has replaced the row since it was checked
+   *     it. {@link #checkManifest} rejects such a row before the copy starts, so this happens only
+   *     if the old application has changed the row in the source since that check
    */
   SourceRow renamed(SourceRow row) {
     var renamed = AkkaClasses.renamed(row);

@@ -34,8 +34,9 @@ public interface RowSource extends MigrationSource {
 
   /**
    * Returns true if the rows come from an event store of this library. The persistence ids are then
-   * qualified with their namespaces (which separate tenants), and the offsets may exceed 2^53,
-   * which is the limit for offsets from other journals.
+   * qualified with their namespaces (which separate tenants), and the offsets may exceed 2^53. The
+   * event store reserves the offsets below 2^53 for rows from other journals, and assigns its own
+   * offsets above that limit.
    */
   default boolean hasNativeOffsets() {
     return false;

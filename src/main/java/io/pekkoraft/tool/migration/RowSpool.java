@@ -56,7 +56,8 @@ final class RowSpool implements SourceIndex {
 
   @Override
   public void scan(BiConsumer<String, Fingerprint> fingerprints) {
-    // Makes the keys unique, so that two rows with the same number are both kept.
+    // This counter is the last component of each row's key in the table. Two rows with the same id
+    // and sequence number are therefore both kept, and check() can report the duplicate.
     var serial = new AtomicLong();
     source.read(scan, row -> add(row, serial.incrementAndGet()));
 

@@ -105,7 +105,8 @@ final class ClusterEnvironment implements DowningEnvironment {
     cluster.down(cluster.self());
     if (wasStopping) {
       // Log at INFO, because this is expected when all nodes shut down together: the last nodes are
-      // still running when the quorum that renews their leases is gone.
+      // still running when the quorum that renews their leases is gone, and a member whose lease
+      // expires downs itself.
       LOG.info(
           "Node {} completes its shutdown without the other members, because {}.",
           cluster.self(),

@@ -32,7 +32,7 @@ public final class DowningActor extends AbstractActorWithTimers {
   /**
    * Returns the {@code Props} of the actor.
    *
-   * @param cluster supplies access to the cluster's members. The supplier is called only when the
+   * @param cluster supplies access to the cluster's members. The supplier is not called until the
    *     actor is created, because Pekko Cluster requests these {@code Props} while it is still
    *     starting
    */

@@ -121,8 +121,8 @@ public final class DowningConfigCheck {
               + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do not set"
               + " the key.");
     }
-    // Do not warn if the data directory is temporary, because the store then belongs to a test,
-    // which needs no failover of its single replica.
+    // Do not warn if the data directory is temporary, because only tests use such a directory, and
+    // a test with a single replica needs no failover.
     if (config.getInt("pekko-raft.placement.replicas") < 3
         && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(

@@ -56,8 +56,9 @@ public final class DowningExtension implements Extension {
   }
 
   /**
-   * Returns the number of members that this cluster has evicted (ordered to leave) because of a
-   * failure so far, or empty if this node has no placement table yet.
+   * Returns the number of members that this cluster has so far evicted (ordered to leave) because
+   * of a failure. The result is empty until this node has a copy of the placement table, which is
+   * the replicated record that contains the evictions.
    */
   public Optional<Long> evictionCount() {
     return placement()

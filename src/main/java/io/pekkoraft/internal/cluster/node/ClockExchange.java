@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * clears.
  *
  * <p>The requests bypass Raft, so they need no leader. The messages also carry the {@link
- * LogicalClock}, from which event offsets are derived, so even an idle node learns how far the
- * offsets have advanced.
+ * LogicalClock}, from which the event store derives its offsets (the positions of the writes in the
+ * order of all writes). Even an idle node thus learns how far the offsets have advanced.
  */
 final class ClockExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ClockExchange.class);

@@ -36,9 +36,11 @@ public final class RejoinGuard {
     }
     var cluster = PekkoCluster.of(system, "");
     if (restrictsFirstSeed(system)) {
-      // Wait until Pekko has created its join actor with the FirstSeedMailbox. The wait also
-      // ensures that Pekko's own join runs before the join below. If Pekko's join ran second, its
-      // actor would have a different name, and the mailbox is assigned by name.
+      // Wait until Pekko has created the actor for its own join attempt, which FirstSeedMailbox
+      // keeps idle. The join below then replaces that actor. The order matters: Pekko appends a
+      // counter to the names of its join actors, and the configuration assigns the mailbox only to
+      // "firstSeedNodeProcess-1". If Pekko's own join ran second, its actor would have another
+      // name.
       MailboxHooks.require(
           classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());

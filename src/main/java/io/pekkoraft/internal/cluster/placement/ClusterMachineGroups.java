@@ -141,10 +141,11 @@ final class ClusterMachineGroups implements MachineGroups {
   }
 
   /**
-   * Returns a problem for each serving machine group that has a replica on this node and whose
-   * state machine is initialized on other nodes, but not yet on this node. The replica cannot start
-   * without the state machine, and a rolling restart must not stop the group's next replica before
-   * this replica has started. The result is always empty after {@link #INIT_PATIENCE}.
+   * Returns a problem for each machine group that accepts requests, has a replica on this node, and
+   * whose state machine is initialized on other nodes, but not yet on this node. The replica cannot
+   * start without the state machine. The problem keeps this node from being ready, so that a
+   * rolling restart does not stop the group's next replica before this replica has started. The
+   * result is always empty after {@link #INIT_PATIENCE}.
    */
   @Override
   public List<Problem> readinessProblems() {

@@ -76,9 +76,9 @@ public final class LocalPlacement implements Placement {
   }
 
   /**
-   * Returns the number of event groups that already have data in the embedded journal, or 0 if
-   * another journal is used. These groups can start immediately, without waiting until the
-   * placement group runs and its table can be read.
+   * Returns the number of event groups that already have data in the embedded journal (the node's
+   * write-ahead log for its Raft peers), or 0 if the peers use another journal. These groups can
+   * start immediately, without waiting until the placement group runs and its table can be read.
    */
   private int groupsInJournal() {
     var count = 0;
@@ -92,8 +92,9 @@ public final class LocalPlacement implements Placement {
   @Override
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
-    // Until the table has been read, start only the groups that are certain to exist. If the
-    // configured number is too high, a group started by mistake would leave its data in the WAL.
+    // Until the table has been read, start only the event groups that are certain to exist: group
+    // 0, and those that already have data. If the configured number is higher than the number in
+    // the table, a group started by mistake would leave its data in the node's write-ahead log.
     spawnGroups(setup.groups() == 0 ? 0 : Math.max(1, groupsInJournal()));
     var stored =
         StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
@@ -149,9 +150,10 @@ public final class LocalPlacement implements Placement {
   }
 
   /**
-   * Returns the stored placement table, and stores a first table if there is none. The method reads
-   * before it writes, because even a rejected table would stay in the placement group's log, where
-   * its newer format version would prevent a rollback to the previous release.
+   * Returns the stored placement table, and stores a first table if there is none. The placement
+   * group would reject a second first table, but the method reads before it writes, because the
+   * rejected command would still stay in the group's log. The table in that command may have a
+   * newer format version, which would prevent a rollback to the previous release.
    */
   private CompletionStage<PlacementTable> readOrStoreTable() {
     return placementGroup

@@ -37,9 +37,9 @@ final class MachineChecks {
     var ofNode = PeerSettings.create(system);
     if (!values.snapshots().directory().equals(ofNode.snapshots().directory())
         || !values.wal().journalPluginId().equals(ofNode.wal().journalPluginId())) {
-      // Reject a separate journal or snapshot directory, because a node must be able to find the
-      // data of a replica, to move or delete it, even if the application has not initialized the
-      // state machine.
+      // Reject a separate journal or snapshot directory. A node must be able to find the data of a
+      // replica, to move or delete it, even if the application has not initialized the state
+      // machine, and the node does not know the group's own settings in that case.
       throw new IllegalArgumentException(
           "The machine group "
               + name

@@ -41,8 +41,8 @@ public interface MachineGroups {
   SortedMap<String, MachineState> states();
 
   /**
-   * Returns the names of the groups that accept requests and so may have data. Groups that are
-   * still forming are omitted.
+   * Returns the names of the groups that accept requests and so may have data. A new group is
+   * omitted until it has acquired all its replicas.
    */
   default List<String> serving() {
     var states = states();

@@ -27,11 +27,12 @@ import org.apache.pekko.pattern.StatusReply;
  * Finds outdated replicas, which are the replicas that an earlier loss-of-quorum recovery did not
  * choose. {@link RecoveryOperations} uses this service when it plans another recovery.
  *
- * <p>A recovery continues a group under a new group id from one surviving replica, the founding
- * member. The other nodes keep their outdated replicas until the recovered group has a leader, but
- * do not run them, so these replicas report no Raft status. If the founding member is lost before
- * that, the outdated replicas are the last copies of the data, and the next recovery must continue
- * from one of them. This service therefore reads their journals directly.
+ * <p>A recovery continues a group that has permanently lost its quorum. The group continues under a
+ * new group id from one surviving replica, the founding member. The other nodes keep their outdated
+ * replicas until the recovered group has a leader, but do not run them, so these replicas report no
+ * Raft status. If the founding member is lost before that, the outdated replicas are the last
+ * copies of the data, and the next recovery must continue from one of them. This service therefore
+ * reads their journals directly.
  */
 record OutdatedReplicas(
     ActorSystem<?> system, RaftNode node, KnownPlacement known, GroupClients groups) {
@@ -41,8 +42,9 @@ record OutdatedReplicas(
   /**
    * Registers the service that answers lookups from other nodes. A request is the text {@code
    * group/dataDir/groupId}, where {@code groupId} is the group's current id. If the data directory
-   * has an outdated replica, the response is {@code term/index/isComplete} and describes the end of
-   * that replica's log. Otherwise the response is empty.
+   * has an outdated replica, the response is {@code term/index/isComplete}: the term and index of
+   * the last entry in that replica's log, and false if the replica has lost part of its log.
+   * Otherwise the response is empty.
    */
   void serve() {
     node.serve(SERVICE, (content, timeout) -> answer(content));
@@ -60,8 +62,8 @@ record OutdatedReplicas(
 
   /**
    * Returns true if a journal belongs to a group id other than the current id. A peer that has
-   * never joined a group does not count: it has an identity, but no data from which a recovery
-   * could continue.
+   * never joined a group does not count: its journal may contain a {@link PeerIdentity}, but has no
+   * data from which a recovery could continue.
    */
   static boolean isOutdated(Optional<PeerIdentity> identity, long currentId) {
     return identity.filter(it -> it.hasGroup() && it.group().value() != currentId).isPresent();
@@ -75,9 +77,9 @@ record OutdatedReplicas(
 
   /**
    * Asks the node of a data directory for its outdated replica of a group. The returned status
-   * contains only the last term and index of the replica's log, and whether that log is incomplete.
-   * The result is empty if the directory has no outdated replica, and fails if the node does not
-   * respond.
+   * contains only the last term and index of the replica's log, and whether the replica has lost
+   * part of that log. The result is empty if the directory has no outdated replica, and fails if
+   * the node does not respond.
    *
    * @param group a group that has been recovered before
    */

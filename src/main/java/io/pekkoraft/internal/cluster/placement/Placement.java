@@ -156,10 +156,12 @@ public interface Placement {
    * There are two possible reasons:
    *
    * <ul>
-   *   <li>The node has not yet confirmed that the Pekko Cluster uses the same placement table, so
-   *       the cluster may belong to another event store.
-   *   <li>The placement table does not record this node yet. If the Pekko Cluster had to be
-   *       replaced, the node that forms the new cluster would not wait for this node to stop.
+   *   <li>The node has not yet confirmed that the other members of its Pekko Cluster use the same
+   *       placement table, so the cluster may belong to another event store.
+   *   <li>The placement table does not record this node yet. If no member of the Pekko Cluster can
+   *       be reached, another node forms a new cluster, after waiting until the nodes that the
+   *       table records must have stopped (see {@code FoundingRules}). It would not wait for this
+   *       node, so an entity could run in both clusters.
    * </ul>
    */
   default boolean isInUnverifiedCluster() {

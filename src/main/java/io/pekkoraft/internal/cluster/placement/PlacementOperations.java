@@ -260,9 +260,10 @@ public final class PlacementOperations {
   }
 
   /**
-   * Commits an eviction, which removes one incarnation of a node from the cluster. If another
-   * eviction was committed after this eviction was decided, the decision is outdated: the table
-   * stays unchanged, and the result still completes normally.
+   * Commits an eviction, which removes one incarnation (one run) of a node from the cluster.
+   * Evictions are numbered consecutively. If another eviction has been committed with the number of
+   * this eviction, the decision is outdated: the table stays unchanged, and the result still
+   * completes normally.
    */
   public CompletionStage<Done> evict(Eviction eviction) {
     return placementGroup

@@ -69,9 +69,10 @@ public final class PlacementSerializer extends ManifestSerializer {
     super(
         system,
         TYPES.keySet().stream().collect(Collectors.toMap(TYPES::get, manifest -> manifest)));
-    // The library's logging filter normally runs this check, but an application may replace that
-    // filter. Repeat the check here, because every node loads its serializers before it joins a
-    // cluster.
+    // Check that the application has not removed the library's entries from Pekko's
+    // library-extensions settings. The library's logging filter normally runs this check when the
+    // actor system starts, but an application may replace that filter. Repeat the check here,
+    // because every node loads its serializers before it joins a cluster.
     LibraryExtensions.require(system.settings().config());
   }
 

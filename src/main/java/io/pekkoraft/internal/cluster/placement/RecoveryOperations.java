@@ -167,9 +167,10 @@ public final class RecoveryOperations {
    * gossip.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // Reject the plan if a reachable node has a newer table. That table may already refer to newer
-    // groups, such as groups that another recovery has created, which a recovery based on the older
-    // table would delete.
+    // Reject the plan if a reachable node has a newer table. The recovered table would supersede
+    // that table because of SKIPPED_VERSIONS. The newer table may already list groups or group ids
+    // that this node does not know, for example from another recovery, and the nodes would then
+    // delete the replicas of those groups.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -238,8 +239,10 @@ public final class RecoveryOperations {
   /**
    * Returns the numbers of the data directories that the recovery treats as permanently lost: the
    * directories of the nodes that the operator has named, and the directories that an earlier
-   * recovery abandoned. Only an operator can abandon a directory, because a directory that was
-   * merely marked as lost after {@code lost-after} may still return.
+   * recovery abandoned. An abandoned directory must never be used again, so only an operator can
+   * abandon it. It is not enough that the placement table marks a directory as lost because its
+   * node has been unreachable for {@code pekko-raft.placement.lost-after}, since such a directory
+   * may still return.
    *
    * @throws IllegalArgumentException if a named node is unknown or still reachable, or if an
    *     unreachable node was not named

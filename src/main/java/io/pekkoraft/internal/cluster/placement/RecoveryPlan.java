@@ -9,9 +9,10 @@ import java.util.Optional;
  * Describes what a loss-of-quorum recovery would do, so that an operator can review it first. Such
  * a recovery continues each group that has permanently lost its quorum from one surviving replica.
  *
- * @param id identifies the plan, and is passed back to carry it out. The id changes when the lost
- *     data directories, the affected groups or the chosen replicas change
- * @param lostNodes the nodes whose data directories the recovery abandons
+ * @param id identifies the plan. The operator passes the id to {@link RecoveryOperations#recover}
+ *     to carry the plan out. The id changes when the lost data directories, the affected groups or
+ *     the chosen replicas change
+ * @param lostNodes the nodes whose data directories must never be used again after the recovery
  * @param groups the groups that can never elect a leader again, and that the recovery continues.
  *     All other groups stay unchanged
  */

@@ -27,8 +27,9 @@ public record UpgradeStatus(int active, List<Node> nodes) {
   public record Node(String name, Optional<FormatVersions> supported) {}
 
   /**
-   * Builds the status from the latest node reports. The status lists the reachable nodes, and also
-   * the unreachable nodes whose data directories are not marked as lost.
+   * Builds the status from the latest reports in which the nodes describe themselves. The status
+   * lists the reachable nodes, and also the unreachable nodes that may still return, because the
+   * placement table does not mark their data directories as lost.
    */
   static UpgradeStatus of(PlacementTable table, NodeDirectory directory) {
     var reports =

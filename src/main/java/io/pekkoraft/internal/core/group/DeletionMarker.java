@@ -34,7 +34,8 @@ record DeletionMarker(String group, ChecksummedFile file) {
 
   /**
    * The information about a deleted group that a new group with the same name needs, in order to
-   * ignore the remaining peers of the deleted group and to start above its terms and log indexes.
+   * ignore the remaining peers of the deleted group and to start above its terms and log indexes,
+   * which applications may use as fencing tokens.
    *
    * @param id the id of the deleted group, whose peers may still run on other nodes; {@link
    *     GroupId#NONE} if no other node can run the group
@@ -93,8 +94,8 @@ record DeletionMarker(String group, ChecksummedFile file) {
 
   private Optional<String> read() {
     try {
-      // Treat an inaccessible directory like a missing file. A peer reports such a directory when
-      // it first needs a snapshot.
+      // Treat an inaccessible directory like a missing file. The problem is still reported, because
+      // the peer keeps its snapshots below the same directory and fails to access them later.
       return Files.exists(file.path()) ? file.read() : Optional.empty();
     } catch (ChecksummedFile.Damaged e) {
       throw new UncheckedIOException(

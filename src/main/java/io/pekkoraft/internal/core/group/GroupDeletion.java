@@ -30,13 +30,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Erasing the peers one by one is not enough, for two reasons. First, after a crash during the
  * deletion, two remaining peers out of three would continue the old group. Second, a founding
  * member (one of the initial peers) of a new group with the same name might contact a node that
- * still runs the old group. The old group would know a peer with that id but with other data, so
- * the member would conclude that it had lost its own disk, and would never bootstrap a group again.
+ * still runs the old group. The old group would know a peer with that id but with other data, and
+ * would report this mismatch. The member would conclude that it had lost its own disk, and would
+ * never bootstrap a group again (see {@code GroupFormation}).
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
  * starting until all data is erased. Afterwards, the marker provides new founding members with the
  * id of the deleted group, which they must ignore, and with the term and index above which the new
- * group must start.
+ * group must start, because applications may use these numbers as fencing tokens.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;
@@ -88,7 +89,7 @@ public final class GroupDeletion {
 
   /**
    * Returns the peers whose data must be erased on this node, including peers that were removed
-   * from the group long ago. This method blocks.
+   * from the group long ago but still have snapshots or a journal here. This method blocks.
    */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);
@@ -148,7 +149,8 @@ public final class GroupDeletion {
 
   /**
    * Returns true if the group ran entirely within this JVM: all its founding members have their
-   * data here, and this actor system has no connections to other nodes.
+   * data here, and this actor system has no connections to other nodes. No other node can then
+   * still run the group, so the marker does not need the group's id.
    */
   private boolean isOfOneJvm(PeerIdentity identity, List<PeerIdentity> local) {
     var founders = identity.initialConfiguration();

@@ -49,8 +49,8 @@ final class JournalConfigCheck implements Extension {
    * once for each plugin, if the plugin's circuit breaker is unsuitable.
    *
    * @throws IllegalArgumentException if the plugin's {@code replay-filter.mode} is not {@code
-   *     fail}, or if the plugin is this library's replicated journal, which itself depends on the
-   *     peers' journal
+   *     fail}, or if the plugin is this library's replicated journal for persistent actors. That
+   *     plugin stores its events through Raft peers, so the peers cannot store their logs in it
    */
   static void requireSafeConfig(ActorSystem<?> system, PeerSettings settings) {
     var check = ID.apply(system);
@@ -64,9 +64,9 @@ final class JournalConfigCheck implements Extension {
    * Warns once that the peers write to disk although the application's default journal is an
    * in-memory journal.
    *
-   * <p>The peers must not adopt such a default, because applications that keep only snapshots or
-   * durable states use {@code inmem} in production. The author of a test, however, may expect the
-   * peers to stay in memory too.
+   * <p>The peers do not switch to the in-memory journal automatically, because applications that
+   * keep only snapshots or durable states use {@code inmem} in production. The author of a test,
+   * however, may expect the peers to stay in memory too.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");

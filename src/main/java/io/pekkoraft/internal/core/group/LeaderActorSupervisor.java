@@ -84,8 +84,8 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   private Term startedIn = Term.ZERO;
 
   /**
-   * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or
-   * completed its work. The value is reported in {@link LeaderActorFailed#lastSuccess}.
+   * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
+   * itself without failing. The value is reported in {@link LeaderActorFailed#lastSuccess}.
    */
   private Term lastSuccess = Term.ZERO;
 
@@ -127,8 +127,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     this.timers = timers;
     this.spec = spec;
     // Subscribe through the classic event stream, because there, unlike in the typed API, the
-    // subscription is in effect when the call returns. No leader can then be missed: a peer is
-    // either ready when it is asked below, or publishes LeaderReady later.
+    // subscription is in effect when the call returns. No leader can then be missed. A leader
+    // publishes LeaderReady when its LeadershipPeriod begins, so it either replies to the request
+    // below with that period, or publishes the event later.
     var events = context.getSystem().classicSystem().eventStream();
     events.subscribe(Adapter.toClassic(context.getSelf()), LeaderReady.class);
     askLocalPeers();

@@ -128,7 +128,7 @@ public final class LeaderRouter {
     messages.forEach(Runnable::run);
     for (var i = 1; i < results.size(); i++) {
       // Complete only the first future on this thread and hand the others to the dispatcher,
-      // because a callback of one future may block while it waits for another of these futures.
+      // because a callback of one future may block until another of these futures completes.
       clientDispatcher().execute(results.get(i));
     }
     results.stream().findFirst().ifPresent(Runnable::run);

@@ -8,9 +8,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * A state machine that keeps data on disk, and whose data the library can delete or reassign. The
- * data is deleted when the peer is moved off its node, and is reassigned when the group is replaced
- * by a new group after losing its quorum. The state machine of the event store (this library's
- * replicated Pekko Persistence journal)'s groups extends this class.
+ * data is deleted when the library moves the peer to another node. If the group permanently loses
+ * its quorum, a new group with a new id can continue from a surviving peer, and that peer's data is
+ * then reassigned to the new id. The groups of the event store (this library's replicated Pekko
+ * Persistence journal) use a subclass of this class.
  */
 public abstract class MovableStateMachine<S> extends StateMachine<S> implements OnDiskStateMachine {
   /** Durably deletes the data of a stopped peer, if there is any. This method blocks. */

@@ -59,7 +59,8 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
 
   /** Returns a random group id, which is never {@link GroupId#NONE}. */
   public static GroupId randomId() {
-    // Use UUID, because the simulator can seed its generator, unlike other secure generators.
+    // Use UUID, because the library's deterministic simulator can seed the random generator behind
+    // UUID, but not other secure generators.
     var random = UUID.randomUUID();
     return GroupId.of((random.getMostSignificantBits() ^ random.getLeastSignificantBits()) | 1);
   }
@@ -81,11 +82,11 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   }
 
   /**
-   * Writes a snapshot that replaces the log of a founding member, so that peers that are added
-   * later receive this snapshot. This method blocks.
+   * Writes a snapshot that replaces the log of a founding member, so that the leader sends this
+   * snapshot to peers that are added later. This method blocks.
    *
-   * @return the event that puts the snapshot into effect, which the caller must append to the
-   *     member's journal
+   * @return the event that makes the member recover from this snapshot. The caller must append the
+   *     event to the member's journal
    */
   public PeerEvent.Compacted fromSnapshot(
       PeerId founder, SnapshotStorage snapshots, LogPosition position, Content content)
@@ -104,7 +105,8 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
    * Returns the journal events that move a surviving peer into the new group while keeping its
    * snapshot and log. This method is for callers that do not have the state machine, and therefore
    * cannot apply the log and write a snapshot. The survivor applies the log itself at its next
-   * start, and then continues at the index {@code newStart}.
+   * start, and then continues at the index {@code newStart}, which must exceed all terms and
+   * indexes of the former group (see {@link NewStart}).
    */
   public List<PeerEvent> fromLog(PeerId survivor, LogIndex newStart) {
     return List.of(

@@ -76,9 +76,10 @@ public final class NotificationSource<T>
   public Pair<GraphStageLogic, CompletionStage<LogIndex>> createLogicAndMaterializedValuePair(
       Attributes attributes) {
     var logic = new Logic();
-    // Subscribe here rather than in preStart, which runs later. The subscription must be registered
-    // when run() returns, so that a command that is proposed afterwards waits until the
-    // subscription is open.
+    // Subscribe here rather than in preStart, which runs later. SubscriptionRegistry must know of
+    // the subscription when the stream's run() returns. The registry then delays the commands that
+    // are proposed afterwards until the subscription is open, so that the subscriber does not miss
+    // their notifications.
     logic.subscribe(start.get());
     return Pair.create(logic, logic.opened.copy());
   }

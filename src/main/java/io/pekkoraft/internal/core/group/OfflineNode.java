@@ -73,8 +73,8 @@ public final class OfflineNode implements FounderStorage {
   }
 
   /**
-   * Appends events to a peer's journal, and marks the peer as complete, which means that it is no
-   * longer suspected of having lost data.
+   * Appends events to a peer's journal, and marks the peer as complete. A peer whose journal may
+   * have lost writes is incomplete and does not vote, so the mark lets such a peer vote again.
    *
    * @throws UncheckedIOException if the write fails, or is not confirmed in time
    */

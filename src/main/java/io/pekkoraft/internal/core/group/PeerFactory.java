@@ -144,11 +144,11 @@ public final class PeerFactory {
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system),
             // A node can be closed for writes, so that a standby cluster can take over (see
-            // WriteGate). Only the leader of a machine group (a group that ClusterRaft manages)
-            // then rejects all commands. In a group of the event store (the replicated Pekko
-            // Persistence journal), the actor that proposes the writes rejects client writes
-            // itself. That actor must still be able to propose its bookkeeping entries, because
-            // reads depend on them.
+            // WriteGate). The leader of a machine group (a group that ClusterRaft manages) then
+            // rejects all commands. The leader of a group of the event store (the replicated Pekko
+            // Persistence journal) must not do so. Such a group has an actor that proposes all its
+            // commands, and that actor rejects client writes itself. It must still be able to
+            // propose its own internal commands, because reads depend on them.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
@@ -166,8 +166,10 @@ public final class PeerFactory {
 
   /**
    * Returns the earlier group of this name that was deleted on this node, or empty if there is no
-   * such group. Also returns empty for a peer that is not a founding member, because such a peer
-   * may rejoin the deleted group if other nodes still run it.
+   * such group. A founding member (one of the group's initial peers) uses the result to ignore the
+   * remaining peers of the deleted group; see {@link GroupDeletion}. The result is also empty for a
+   * peer that is not a founding member, because such a peer may rejoin the deleted group if other
+   * nodes still run it.
    *
    * @throws IllegalStateException if a deletion of the group was started on this node but has not
    *     finished
@@ -254,8 +256,9 @@ public final class PeerFactory {
   }
 
   /**
-   * Checks that a peer of this group can be started, and opens the embedded journal if the peer
-   * uses it. Call this before spawning the peer, so that errors reach the caller.
+   * Checks that a peer of this group can be started, and opens the embedded journal (the library's
+   * built-in plugin for storing Raft logs on the local disk) if the peer uses it. Call this before
+   * spawning the peer, so that errors reach the caller.
    *
    * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
    *     empty state does not survive serialization
@@ -307,8 +310,8 @@ public final class PeerFactory {
    * it cannot be given in the meantime to a machine group (a group that {@code ClusterRaft} places
    * on the nodes).
    *
-   * @throws IllegalArgumentException if the name is invalid, is reserved for the event store, or
-   *     belongs to a machine group
+   * @throws IllegalArgumentException if the name is invalid, is reserved for the event store (this
+   *     library's replicated Pekko Persistence journal), or belongs to a machine group
    */
   static void requireDeletable(ActorSystem<?> system, String group) {
     GROUP_NAME.require(group);

@@ -78,7 +78,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final WriteGate gate = new WriteGate();
   private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
 
-  /** The id of each group that a running local peer belongs to, by the group's name. */
+  /**
+   * The id of each group that a running local peer belongs to, by the group's name. The id
+   * distinguishes a group from earlier groups of the same name.
+   */
   private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
 
   /**
@@ -149,8 +152,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private void onTermination() {
     // Set the flag first, so that a caller that adds its task too late to be run sees the flag.
     hasTerminated = true;
-    // Run the tasks on other threads, because a callback that one task invokes may wait for a
-    // request that another task fails.
+    // Run the tasks on other threads, not one after another on this thread. Each task fails pending
+    // requests, and the application's callback for one request may block until another task has
+    // failed another request.
     terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
   }
 
@@ -230,8 +234,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Sets fixed node addresses for the peers of {@code group}. Members that are added to the group
-   * later are discovered through these nodes.
+   * Sets fixed node addresses for the peers of {@code group}. This node asks those nodes for the
+   * addresses of members that are added to the group later.
    */
   public void useNodes(String group, Map<PeerId, Address> nodes) {
     useLocator(group, PeerLocator.of(nodes));

@@ -149,7 +149,7 @@ public final class PeerStorage {
    * node's embedded journal.
    *
    * @throws IllegalStateException if no founding member has events, and the journal has detected a
-   *     loss of writes that no operator has accepted
+   *     loss of writes that no operator has accepted with {@code pekko-raft recover}
    */
   public static void requireNoLostGroup(
       ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {
@@ -167,7 +167,8 @@ public final class PeerStorage {
 
   /**
    * Returns true if the embedded journal contains events of the peer. Returns false for a peer that
-   * was deleted, although the journal keeps that peer's sequence number.
+   * was deleted, although the journal still remembers the highest sequence number of the deleted
+   * events.
    */
   private static boolean hasEventsOf(ActorSystem<?> system, String group, PeerId id) {
     return WalExtension.hasEvents(system, PeerPersistence.persistenceId(group, id));

@@ -25,7 +25,8 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * Records where each peer of this actor system keeps its snapshot files. This lets a backup and the
  * scrub (the background check of stored data for corruption) read the files without occupying the
- * peer's actor.
+ * peer's actor. They read only committed snapshots, whose files have been written completely and
+ * durably.
  *
  * <p>A peer is registered when it is created, and is unregistered when its stored data is deleted.
  * This class is thread-safe.
@@ -108,8 +109,9 @@ public final class SnapshotDirectories implements Extension {
   }
 
   /**
-   * Asks all running peers to take a new snapshot, so that they no longer need the older records of
-   * the write-ahead log. The scrub calls this method when it finds that log corrupt.
+   * Asks all running peers to take a new snapshot, so that they no longer need their older log
+   * entries. The scrub calls this method when it finds corruption in the node's write-ahead log,
+   * which stores these entries on disk.
    */
   public void renewAll() {
     for (var key : directories.keySet()) {

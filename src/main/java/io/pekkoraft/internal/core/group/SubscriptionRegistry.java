@@ -13,7 +13,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Coordinates the notification subscriptions of one actor system. The registry limits the number of
+ * Coordinates the subscriptions of one actor system. A subscription delivers the values that a
+ * group's state machine publishes while it applies commands. The registry limits the number of
  * subscriptions, and orders new subscriptions relative to the commands that this actor system
  * proposes. This class is thread-safe.
  *

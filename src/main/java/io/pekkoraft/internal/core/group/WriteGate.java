@@ -12,8 +12,9 @@ import java.util.Optional;
  *
  * <p>It is not enough for the leaders on closed nodes to reject writes. A node that was down when
  * the cluster was closed is still open when it returns, and one of its peers could be elected. A
- * closed peer therefore sends messages only to the peers that were closed together with it. If the
- * closed peers are a majority, no other peer can collect a quorum of votes or acknowledgements.
+ * peer on a closed node therefore sends messages only to the peers of the nodes that were closed
+ * together with its own. If these peers are a majority of their group, no peer on an open node can
+ * collect a quorum of votes or acknowledgements.
  */
 public final class WriteGate {
   private static final State OPEN = new State(Optional.empty(), List.of());

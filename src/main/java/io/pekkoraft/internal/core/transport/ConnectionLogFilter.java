@@ -39,8 +39,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
     // could report the cause.
     SupportedStack.require();
     SupportedStack.requireActorProvider(settings.config());
-    // Check here that the library's extensions are configured, because if all of them are missing,
-    // no extension can run this check.
+    // Check here that the configuration still lists the Pekko extensions that this library needs at
+    // startup (see LibraryExtensions). If all of them are missing, no extension can run this check.
     LibraryExtensions.require(settings.config());
   }
 

@@ -15,13 +15,12 @@ import java.util.List;
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
  *     nodes answer slowly; never less than {@code unreachableAfter}
- * @param shutdownTimeout how long a node that is shutting down waits for its replies to the
+ * @param shutdownTimeout the maximum time that a node which is shutting down takes to answer the
  *     requests that it has already received
  * @param maxPending the maximum number of requests in flight. The limit applies separately to
  *     requests to other nodes and to requests from other nodes
- * @param acceptNewcomers whether nodes that no {@code PeerLocator} (the source of the addresses of
- *     a group's members) lists may announce the peers (group members) that they run, and may send
- *     requests
+ * @param acceptNewcomers whether unknown nodes may send requests and may announce the peers (group
+ *     members) that they run. A node is unknown if no {@link PeerLocator} lists its address
  */
 public record NodeSettings(
     Duration pingInterval,

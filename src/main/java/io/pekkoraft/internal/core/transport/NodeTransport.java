@@ -77,8 +77,9 @@ public interface NodeTransport {
    *
    * @param bytes the approximate size of the message's content, which also determines its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
-   *     the queued messages of other groups. A ping with a size above 0 is queued behind earlier
-   *     requests instead of overtaking them
+   *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 is
+   *     queued behind earlier requests instead of overtaking them, so that its pong shows that
+   *     those requests are no longer in transit
    */
   void send(Address node, NodeMessage message, int bytes);
 
@@ -125,7 +126,8 @@ public interface NodeTransport {
 
   /**
    * Returns the approximate size of a Raft message's content in bytes, as the argument for {@link
-   * #send}. A snapshot chunk always counts as large, so that it does not delay heartbeats.
+   * #send}. A snapshot chunk always counts as a message of the maximum size, so that it is never
+   * treated as urgent and does not delay heartbeats.
    */
   default int sizeOf(PeerMessage message) {
     if (message instanceof AppendEntries append) {

@@ -264,7 +264,8 @@ public final class PeerAddresses {
     addByString(peerNodes, announced.values());
     addByString(peerNodes, activeClients);
     // Do not copy these maps into immutable maps. The iteration order of an immutable map differs
-    // between JVM runs, so a simulation could not be replayed.
+    // between JVM runs, so the deterministic simulation tests could not reproduce a run from its
+    // seed.
     allowedClients = clients;
     discoveredNodes = memberNodes;
     nodes = peerNodes;

@@ -45,8 +45,9 @@ public abstract class AdminDirectives extends AllDirectives {
 
   /**
    * Matches and authorizes a POST request that returns the application's data and changes nothing.
-   * Unlike with {@link #adminPost}, the request is not recorded in the audit log, and is also
-   * allowed on a read-only server.
+   * Unlike with {@link #adminPost}, the request is not recorded in the audit log. It is also
+   * allowed on a server that is configured to reject all changes, as Pekko Management's server can
+   * be.
    */
   protected final Route adminRead(Supplier<Route> inner) {
     return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));

@@ -28,24 +28,26 @@ import org.slf4j.LoggerFactory;
 /**
  * The HTTP routes that inspect and control the archive, which is the cluster's continuous backup
  * for point-in-time recovery. The command-line tool {@code pekko-raft ctl} calls them. All routes
- * require the admin token, if one is configured.
+ * require the admin token (a shared secret under {@code pekko-raft.http}), if one is configured.
  *
  * <p>All routes use POST and are under {@code /raft/archive/}. A question mark denotes an optional
  * field of the JSON body.
  *
  * <ul>
  *   <li>{@code ranges} returns the periods of time that can be restored.
- *   <li>{@code address} returns the archive's location, so that the tool can read it directly.
- *   <li>{@code damage} reports a corrupt or missing object that the tool has found in the archive.
- *       The body is {@code {"isBase", "segment", "reason"}}.
+ *   <li>{@code address} returns the archive's location, so that the tool can read the archive
+ *       directly.
+ *   <li>{@code damage} reports a corrupt or missing file that the tool has found in the archive.
+ *       The body is an {@link ArchiveDamage}.
  *   <li>{@code undelete} re-creates a deleted entity. The body is an {@link UndeleteRequest} in
  *       CBOR. The status is 409 if the entity exists.
- *   <li>{@code claim} lets this cluster write to the archive although the check that the cluster
- *       owns the archive has failed. The status is 409 if the archive needs no such override.
+ *   <li>{@code claim} lets this cluster write to the archive although its ownership check has
+ *       failed. That check prevents two copies of a cluster from writing to the same location. The
+ *       status is 409 if the check has not failed.
  *   <li>{@code base} requests a new base backup, which is a full backup in the archive.
  *   <li>{@code close} stops the cluster from accepting writes and uploads its last writes, so that
- *       a standby (a copy of the data that follows the archive) can take over. The client repeats
- *       the request until the response reports completion.
+ *       a standby (a copy of the data that is kept up to date from the archive) can take over. The
+ *       client repeats the request until the response reports completion.
  *   <li>{@code open} lets a closed cluster accept writes again. The body is {@code {"force"?}}.
  *       Without {@code force}, the status is 409 if a standby has been promoted to a new cluster.
  * </ul>

@@ -31,7 +31,8 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
  *     Retry-After}
  */
 public record HttpProblem(StatusCode status, String detail, List<HttpHeader> headers) {
-  // Look up these two status codes by number, because Pekko HTTP 1.0 has different names for them.
+  // Look up these two status codes by number, because the names of their constants differ between
+  // Pekko HTTP 1.0 and later versions.
   static final StatusCode CONTENT_TOO_LARGE = StatusCodes.get(413);
   static final StatusCode UNPROCESSABLE_CONTENT = StatusCodes.get(422);
 
@@ -65,8 +66,8 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
   /**
    * Converts the failure of a request to a problem.
    *
-   * @return empty if the failure has no HTTP status of its own, such as an exception in the
-   *     application's command handler
+   * @return empty if this class assigns no specific HTTP status to the failure, as for an exception
+   *     in the application's command handler
    */
   public static Optional<HttpProblem> of(RaftException failure) {
     if (failure instanceof NotLeader) {

@@ -45,8 +45,8 @@ public final class NodeRoutes extends AllDirectives {
   }
 
   /**
-   * Creates the routes of a node. They include their own token check, error handling and body size
-   * limit, so any Pekko HTTP server may bind them.
+   * Creates the routes of a node. They include their own check of the admin token (see {@link
+   * AdminGuard}), error handling and body size limit, so any Pekko HTTP server may bind them.
    *
    * @param pages the routes of the web pages and of the data that the pages load
    * @param readOnly whether to reject all requests for changes

@@ -36,14 +36,15 @@ import org.apache.pekko.http.javadsl.server.Route;
  * until readers switch to the new rows. {@link ProjectionAdmin} performs the changes and describes
  * each of them.
  *
- * <p>{@code GET /raft/projections} lists all projections. It requires no admin token, so its
- * response omits texts that come from the application. The other routes use POST, are under {@code
- * /raft/projections/}, identify the projection by the query parameter {@code name}, and require the
- * admin token, if one is configured. Row keys are sent in the body, because they may be personal
- * data and proxies log URLs.
+ * <p>{@code GET /raft/projections} lists all projections. It does not require the admin token (a
+ * shared secret under {@code pekko-raft.http}), so its response omits texts that come from the
+ * application. The other routes use POST, are under {@code /raft/projections/}, identify the
+ * projection by the query parameter {@code name}, and require the admin token, if one is
+ * configured. Row keys are sent in the body, because they may be personal data and proxies log
+ * URLs.
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field, and
- * the typical error status:
+ * the typical error status or the purpose:
  *
  * <pre>
  *   status
@@ -53,12 +54,13 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
  *                                            does not read all tags and entity types
  *                                            from which the old rows were filled
- *   roll-back
+ *   roll-back                                lets an older release of the application
+ *                                            overwrite the rows of a newer release
  *   drop                                     409 unless each instance is paused or stopped
- *   retire           {"instance", "force"?}  409 if the instance may still be running, or has
- *                                            unprocessed events
+ *   retire           {"instance", "force"?}  gives up an instance that is no longer used; 409
+ *                                            if it may be running, or has unprocessed events
  *   skip             {"instance", "offset"}  409 unless the instance is failing at this offset
- *   skipped
+ *   skipped                                  lists the events that the projection has skipped
  *   set-offset       {"instance", "after" or "from", "force"?}
  *   rows             {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
  *   row, delete-row  {"table"?, "key"}       404 if there is no such row
@@ -123,8 +125,9 @@ final class ProjectionsRoute extends AdminDirectives {
   }
 
   private CompletionStage<?> skipped(String name, NoFields request) {
-    // Read the total count before the list. In the opposite order, an event that is skipped between
-    // the two reads would make the count exceed the list, as if the list had been truncated.
+    // The response has the total number of skipped events and a list that may contain only some of
+    // them. Read the total first. In the opposite order, an event that is skipped between the two
+    // reads would make the total exceed the list, so a complete list would appear truncated.
     return admin
         .status(name)
         .thenCompose(

@@ -107,7 +107,8 @@ public final class RaftRoutes extends AdminDirectives {
 
   /**
    * Creates the routes for a single group. The routes must be bound by {@link RaftHttp}, which
-   * provides the check of the admin token.
+   * checks that admin requests present the admin token (a shared secret under {@code
+   * pekko-raft.http}).
    *
    * @param spawn starts a new peer before it is added to the group, as {@link RaftAdmin#spawnPeer}
    *     does

@@ -63,8 +63,9 @@ final class RepairRoute extends AdminDirectives {
             concat(
                 path("preview-cleanup", () -> adminRead(preview)),
                 path("cleanup", () -> adminPost(cleanup)),
-                // Treat this preview as a change, because it deserializes bytes from the caller,
-                // which a read-only server must not do.
+                // Authorize this preview like a change, so that a server that is configured as
+                // read-only rejects it. The preview runs the application's deserializers on bytes
+                // from the caller.
                 path(
                     "preview-replacement",
                     () -> adminPost(AuditLog.WITHOUT_BODY, previewReplacement)),

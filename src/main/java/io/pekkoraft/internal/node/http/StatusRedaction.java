@@ -56,8 +56,9 @@ record StatusRedaction(boolean isActive) {
           Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
 
   /**
-   * The kinds of problems for which only the advice is replaced. Their main text is written for the
-   * health checks and only describes what a node is waiting for, so any client may see it.
+   * The kinds of problems whose {@link Problem#advice advice} may be sensitive, so that only the
+   * advice is replaced. Their {@link Problem#text text} is written for the health checks and only
+   * describes what a node is waiting for, so any client may see it.
    */
   private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);
 

@@ -88,9 +88,10 @@ public final class EntityReader {
   }
 
   /**
-   * Returns the sorted names of all namespaces in the store, except the default namespace. A
-   * namespace whose entities are all deleted remains listed as long as the store keeps the sequence
-   * number of any of those entities.
+   * Returns the sorted names of all namespaces in the store, except the default namespace. The
+   * store normally keeps the last sequence number of a deleted entity, so that its numbering can
+   * continue. A namespace whose entities are all deleted remains listed as long as the store keeps
+   * such a number for any of them.
    */
   public CompletionStage<List<String>> namespaces() {
     return forCaller(IdListing.namespaces(client, timeout));
@@ -144,8 +145,9 @@ public final class EntityReader {
    * @param afterOffset the offset after which to search, which is 0 for the first page
    * @param limit the maximum number of events, from 1 to {@link #MAX_PAGE_SIZE}
    * @throws IllegalArgumentException if {@code limit} is out of range
-   * @throws IllegalStateException if this node is not configured with the plugins of {@code
-   *     pekko-raft-persistence}. The search uses their queries and their timeout
+   * @throws IllegalStateException if this node's configuration does not include {@code
+   *     pekko-raft-persistence}. That file configures the library's Pekko Persistence plugins,
+   *     whose queries and timeout the search uses
    */
   public CompletionStage<FoundEvents> findEvents(EventFilter filter, long afterOffset, int limit) {
     requirePageSize(limit);

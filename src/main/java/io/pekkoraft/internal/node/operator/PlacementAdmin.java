@@ -146,8 +146,9 @@ public final class PlacementAdmin {
    *
    * @param planId the {@link RecoveryPlan#id} of the plan for {@code lostNodes}
    * @return a stage that completes when the decision is stored, which is shortly before the groups
-   *     serve requests again. It fails in the same cases as {@link #planRecovery}, and also with an
-   *     {@link IllegalArgumentException} if the plan is outdated
+   *     serve requests again. It fails in the same cases as {@link #planRecovery}. It also fails
+   *     with an {@link IllegalArgumentException} if the plan is outdated, for example because
+   *     {@code planRecovery} would now return a different plan
    */
   public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
     return operations

@@ -188,8 +188,8 @@ public record ClusterStatus(
     }
 
     /**
-     * Returns true if the group serves only reads and deletions, because it cannot form a quorum
-     * without a replica whose disk is full.
+     * Returns true if the group cannot form a quorum without a replica whose disk is full. The
+     * group then serves only reads and requests that delete data.
      */
     public boolean refusesWrites() {
       return state != GroupState.UNAVAILABLE
@@ -244,8 +244,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the overall health of the cluster. Warnings and the problems of individual peers do not
-   * affect the result.
+   * Returns the overall health of the cluster. Problems whose {@link Problem.Severity severity} is
+   * below {@code ERROR}, and the problems of individual peers, do not affect the result.
    */
   public Condition condition() {
     if (!problems(Problem.Kind.CLUSTER_SPLIT).isEmpty()) {

@@ -99,8 +99,8 @@ public interface EntityApi {
       Optional<String> text,
       Optional<String> unreadable) {
     public ShownPayload {
-      // Clear json if the value has another form, because Jackson reads a missing JSON tree as a
-      // NullNode instead of an empty Optional.
+      // Clear json if text or unreadable is present, because Jackson reads a missing json field as
+      // a NullNode instead of an empty Optional.
       json = json.filter(tree -> text.isEmpty() && unreadable.isEmpty());
     }
   }
@@ -117,7 +117,8 @@ public interface EntityApi {
   /**
    * A request to apply a cleanup (a deletion of stored data) that has been previewed.
    *
-   * @param versions the version that the preview reported for each entity, by persistence id. An
+   * @param versions the version that the preview reported for each entity, by persistence id. A
+   *     version is an opaque string that changes when the entity is written to or repaired. An
    *     entity whose version has changed since the preview is skipped
    */
   @JsonInclude(NON_ABSENT)

@@ -12,12 +12,14 @@ import java.util.UUID;
  */
 public interface ErasureApi {
   /**
-   * A request that all nodes erase deleted data from their files now. Before a node starts, it
-   * waits until the projections have processed the deleted events, which the store retains for them
-   * until then.
+   * A request that all nodes erase deleted data from their files now. The store retains deleted
+   * events until the projections have processed them, so each node waits for the projections before
+   * it starts erasing.
    *
    * @param id a new id for each erasure. Repeating a request with the same id does not start
    *     another erasure
+   * @param namespace the namespace of {@code entity}, which identifies its tenant, or empty for the
+   *     default namespace
    * @param entity the persistence id of a deleted entity, to wait only until the projections have
    *     processed that entity's events. If empty, the erasure waits for the events of all deleted
    *     entities
@@ -37,8 +39,9 @@ public interface ErasureApi {
     ERASED,
     ERASING,
     /**
-     * The node is not working on this request, for example because it is down or has restarted. The
-     * node's regular deadline for erasing deleted data ({@code erase-within}) still applies.
+     * The node is not working on this request, for example because it is down or has restarted.
+     * Even without a request, a running node erases deleted data within the time {@code
+     * pekko-raft.event-store.erase-within}.
      */
     ABSENT
   }
@@ -70,9 +73,10 @@ public interface ErasureApi {
   /**
    * The progress of a requested erasure in the whole cluster.
    *
-   * @param nodes one entry for each data directory in the cluster. An additional entry named {@code
-   *     archive} is present if the nodes have stopped erasing but the erasure could not yet be
-   *     recorded in the archive (the continuous backup)
+   * @param nodes one entry for each data directory in the cluster. If the cluster has an archive (a
+   *     continuous backup), the erasure is also recorded there, so that a standby cluster that
+   *     reads the archive erases its files too. An additional entry named {@code archive} is
+   *     present if the nodes have stopped erasing but that record could not be written yet
    */
   record ErasureReport(List<NodeProgress> nodes) {
     /** Returns the nodes that are still working on the erasure. */

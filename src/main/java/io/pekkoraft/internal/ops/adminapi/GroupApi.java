@@ -29,8 +29,9 @@ public interface GroupApi {
   /**
    * A request to change the members of a group.
    *
-   * @param from the version of the configuration on which the change is based. The change is
-   *     rejected if that configuration is outdated
+   * @param from the version of the configuration on which the change is based, as returned in
+   *     {@link GroupMembers}. The change is rejected if the group's configuration has changed since
+   *     that version
    */
   record ChangeMembers(
       SortedSet<PeerId> add, SortedSet<PeerId> remove, SortedSet<PeerId> learners, LogIndex from) {}
@@ -111,7 +112,7 @@ public interface GroupApi {
      * Converts a {@link RaftStatus} for a response.
      *
      * @param redaction is applied to each text that may contain a file path, so that the text can
-     *     be hidden from a client without the admin token
+     *     be hidden from an unauthorized client
      */
     public static PeerStatus of(RaftStatus status, UnaryOperator<String> redaction) {
       return new PeerStatus(

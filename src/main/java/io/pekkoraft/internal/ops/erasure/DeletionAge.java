@@ -18,13 +18,13 @@ import java.util.Optional;
  * instants in this record, except those in {@code pending}, refer to the monotonic clock.
  *
  * <p>An early erasure only costs extra work, whereas a late erasure misses the promised deadline.
- * The schedule therefore uses the earliest deletion time that any clock suggests, while the alert
- * for a missed deadline ignores clock jumps. For example, if the time jumps 8 days ahead an hour
- * after a deletion, the node erases immediately, but does not report that it has missed a deadline
- * of 7 days.
+ * The {@link ErasureSchedule} therefore uses the earliest deletion time that the wall clock or the
+ * monotonic clock suggests, while the alert for a missed deadline ignores clock jumps. For example,
+ * if the time jumps 8 days ahead an hour after a deletion, the node erases immediately, but does
+ * not report that it has missed a deadline of 7 days.
  *
  * @param pending the wall-clock timestamps of the deletions, as recorded by the store
- * @param firstSeenAt when the node first saw a pending deletion
+ * @param firstSeenAt when the node first saw a deletion that it has not erased yet
  * @param firstSeenMicros the cluster time (the wall-clock time that a majority of the nodes
  *     confirms, see {@link ClusterClock}) at {@code firstSeenAt}, in microseconds. Later clock
  *     jumps are measured from this value
@@ -33,8 +33,8 @@ import java.util.Optional;
  * @param ageUnknownSince when the node first saw a deletion whose age is unknown, because its
  *     timestamp is in the future, or was recorded while the clocks could not be trusted. Empty if
  *     there is no such deletion
- * @param earliestDeletedAt the earliest deletion time that any clock suggests, which is never after
- *     {@code deletedAt}. The schedule uses this value
+ * @param earliestDeletedAt the earliest deletion time that either clock suggests, which is never
+ *     after {@code deletedAt}. The schedule uses this value
  */
 record DeletionAge(
     PendingErasure pending,

@@ -50,8 +50,9 @@ final class ErasureJob implements BackgroundJob {
   private volatile Optional<DeletionAge> oldestDeletion = Optional.empty();
 
   /**
-   * The start time of the last completed pass. Empty if no pass has completed, or if the last pass
-   * served an operator's request.
+   * The start time of the last completed pass, which {@link ErasureSchedule#isTooSoon} uses to keep
+   * scheduled passes apart. Empty if no pass has completed, or if the last pass served an
+   * operator's request, because such a pass does not delay the next one.
    */
   private Optional<Instant> lastPass = Optional.empty();
 
@@ -77,8 +78,9 @@ final class ErasureJob implements BackgroundJob {
     final ProjectionWait projections;
 
     /**
-     * The databases and unfinished replica copies (see {@link ErasurePass#holdings}) that were
-     * covered by the pass that served this request. Empty if the request still needs a pass.
+     * The names of the node's databases, and of the replicas that it was still copying from other
+     * nodes, that were covered by the pass that served this request (see {@link
+     * ErasurePass#holdings}). Empty if the request still needs a pass.
      */
     Optional<Set<String>> erased = Optional.empty();
 

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of the erasure on this node: it removes the bytes of all data that was deleted before the
- * pass started from the node's files. {@link ErasureJob} creates the pass and calls {@link #step}
- * until the pass is complete.
+ * One run of the erasure on this node: it removes from the node's files the bytes of all data that
+ * was deleted before the pass started. {@link ErasureJob} creates the pass and calls {@link #step}
+ * until the pass is complete. {@link ErasureSchedule} defines the deadline for the erasure.
  *
  * <p>Deleted data can remain in several places, and the pass has one {@link State} for each: the
  * Raft logs and databases of the replicas, the files of the write-ahead log (WAL), the saved
@@ -255,8 +255,10 @@ final class ErasurePass {
 
   /**
    * Waits until the quarantine is empty, and then completes the pass by removing the erasure marks.
-   * This method only releases the quarantined databases for deletion. The scrub deletes their
-   * files, and does so only when their group has a quorum of intact replicas.
+   * This method deletes no database. It only permits the deletion of quarantined databases whose
+   * data differed from the majority, which the node would otherwise keep for an operator. The scrub
+   * deletes a quarantined database, and does so only when the database's group has a quorum of
+   * intact replicas.
    */
   private Next emptyQuarantine(Patience patience) {
     var quarantine = node.store().quarantine();

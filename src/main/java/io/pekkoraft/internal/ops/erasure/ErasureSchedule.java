@@ -81,12 +81,12 @@ record ErasureSchedule(Duration eraseWithin) {
    * Returns true if an erasure pass should start, which is normally when half of {@code
    * erase-within} has elapsed since the deletion.
    *
-   * @param hasDroppedReplica whether a replica has been removed from the node or replaced by a
-   *     copy. Such a replica may have missed older deletions, whose data is then still in the
-   *     node's files
+   * @param hasDroppedReplica whether a replica has been removed from the node, or replaced by a
+   *     copy from another node. Such a replica may have fallen behind and never applied some older
+   *     deletions, whose data is then still in the node's files
    * @param isFirstPass whether the node has completed no pass since it started. The node then does
-   *     not know the age of the deletions that a dropped replica has missed, so the pass is already
-   *     due after the grace period
+   *     not know how old those deletions are, so with {@code hasDroppedReplica} the pass is already
+   *     due after the {@linkplain #GRACE grace period}
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
     return now.isAfter(
@@ -98,9 +98,10 @@ record ErasureSchedule(Duration eraseWithin) {
    * recently. The delay ends at the latest when five eighths of {@code erase-within} have elapsed
    * since the deletion.
    *
-   * <p>The delay matters if a projection is paused for a long time. The deleted events that are
-   * retained for that projection are then removed one after another, each when half of {@code
-   * erase-within} has elapsed, and each removal would otherwise cause its own pass.
+   * <p>The delay matters if a projection is paused for a long time. The store then retains each
+   * deleted event for that projection until half of {@code erase-within} has elapsed since the
+   * event's deletion. When the store finally removes the event from the database, a pass is already
+   * due, so each such event would otherwise cause its own pass.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
     return !mayRepeat(lastPass, now)

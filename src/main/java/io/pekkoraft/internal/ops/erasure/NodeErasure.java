@@ -84,8 +84,10 @@ public final class NodeErasure implements Extension {
 
   /**
    * Requests an erasure on this node, and returns its current progress. The request is served by a
-   * pass that starts after the first call with this id, and after the wait for {@code projections}
-   * is over. Further calls with the same id only return the progress.
+   * pass that starts after the first call with this id. Further calls with the same id only return
+   * the progress.
+   *
+   * @param projections delays that pass until the projections have processed the deleted data
    */
   CompletionStage<Progress> request(String id, ProjectionWait projections) {
     return ask(job -> job.request(id, projections));
@@ -97,8 +99,8 @@ public final class NodeErasure implements Extension {
 
   private CompletionStage<Progress> ask(Function<ErasureJob, Progress> question) {
     var progress = started.orElseThrow().actor().call(question);
-    // Wake the job on each call, so that a request is checked often only while an operator is
-    // polling its progress.
+    // Wake the job, so that it checks the request again now. The request is thus checked frequently
+    // while an operator is polling its progress, without a short timer in the job.
     wake();
     return progress;
   }

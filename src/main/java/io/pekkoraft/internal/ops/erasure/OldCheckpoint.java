@@ -13,10 +13,11 @@ import org.slf4j.LoggerFactory;
  * checkpoint has been deleted. A checkpoint is a point-in-time set of a replica's database files,
  * which a backup reads, or which another node reads to copy the replica.
  *
- * <p>The checkpoint for a replica copy has a lease of 15 minutes, because the reading node may be
- * restarting. If that node has instead lost its disk, the checkpoint is never closed and remains
- * until the lease expires. An operator who has requested an erasure should not have to wait that
- * long, so a requested erasure shortens the lease.
+ * <p>A checkpoint has a <em>lease</em>: it is deleted if its reader sends no request for that long.
+ * For a replica copy, the lease is 15 minutes, because the reading node may be restarting. If that
+ * node has instead lost its disk, it never returns, and the checkpoint remains until the lease
+ * expires. An operator who has requested an erasure should not have to wait that long, so a
+ * requested erasure shortens the lease.
  */
 record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
@@ -41,9 +42,10 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   }
 
   /**
-   * Limits how long the erasure waits for this checkpoint. If the deadline is near, the checkpoint
-   * is deleted, which aborts the copy or backup that reads it. Otherwise, if an operator has
-   * requested the erasure, the lease of a checkpoint for a replica copy is shortened.
+   * Limits how long the erasure waits for this checkpoint. If the erasure's deadline is near (see
+   * {@link ErasureSchedule}), the checkpoint is deleted, which aborts the copy or backup that reads
+   * it. Otherwise, if an operator has requested the erasure, the lease of a checkpoint for a
+   * replica copy is shortened.
    */
   void endIfDue(Patience patience) {
     if (patience == Patience.NONE && !isGone()) {

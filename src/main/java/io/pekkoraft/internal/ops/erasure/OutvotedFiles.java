@@ -79,8 +79,8 @@ public final class OutvotedFiles {
 
   private CompletionStage<Released> releaseOn(String name, Address address) {
     if (address.equals(placement.node().orElseThrow().address())) {
-      // Release this node's files directly and without a timeout, because deleting large files
-      // takes a long time.
+      // Release this node's own files directly, so that the timeout of the service call does not
+      // apply.
       return releaseOwn();
     }
     return service

@@ -167,9 +167,11 @@ final class ProjectionWait {
   }
 
   /**
-   * Checks that no deleted rows of views are still waiting to be swept, and returns the reason to
-   * wait otherwise. This check must run after {@link #ofViews}, which no longer sees the replaced
-   * or dropped rows of a view once their sweep has started.
+   * Checks that no replaced or dropped rows of views are still waiting to be swept, and returns the
+   * reason to wait otherwise. This check must run after {@link #ofViews}. In the opposite order, a
+   * rebuild that finishes between the two checks would hide its old rows from both: they would not
+   * be waiting for the sweep yet during this check, and would no longer belong to the view during
+   * the other.
    */
   private CompletionStage<Optional<String>> ofOldRows(EventClient client) {
     return client

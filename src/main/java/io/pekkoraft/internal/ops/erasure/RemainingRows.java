@@ -29,22 +29,23 @@ import java.util.stream.Stream;
 /**
  * Finds a view that may still contain rows of deleted entities, although its offsets have passed
  * the events of those entities. A view is a set of tables in the event store that a projection
- * fills. {@link ProjectionWait} uses this check so that a requested erasure does not report success
- * while such rows exist.
+ * fills. {@link ProjectionWait} uses this check so that a requested erasure (the removal of deleted
+ * data from the nodes' files) does not report success while such rows exist.
  *
- * <p>For example, a customer's last event makes the projection's handler delete 800 rows. If the
- * handler fails on that event and the event is skipped, the projection no longer delays the removal
- * of the customer's events, but all 800 rows remain.
+ * <p>The store retains deleted events until the offsets of all projections have passed them, or a
+ * time limit expires, and then <em>sweeps</em> (physically removes) them. For example, a customer's
+ * last event makes the projection's handler delete 800 rows. If the handler fails on that event and
+ * the event is skipped, the customer's events are swept, but all 800 rows remain.
  *
  * <p>The check examines each <em>build</em> of a view, that is, the rows that are being served and
  * the rows that a rebuild is filling. It does not report a view merely because an operator has
- * accepted a gap, which means that events were removed before the view read them. Such a view has
- * missed the first events of some entities, but still receives their last events. Projections
- * without a view are not checked, because the store neither holds their results nor can rebuild
- * them.
+ * accepted a <em>gap</em>, which means that events were swept before the view read them. Such a
+ * view has missed the first events of some entities, but still receives their last events, which
+ * make the handler delete the rows. Projections without a view are not checked, because the store
+ * neither holds their results nor can rebuild them.
  *
- * <p>Run the check only after the deleted events have been swept (physically removed), so that no
- * view can skip or miss one of them afterwards.
+ * <p>Run the check only after the deleted events have been swept, so that no view can skip or miss
+ * one of them afterwards.
  */
 final class RemainingRows {
   private final Optional<String> entity;
@@ -103,9 +104,9 @@ final class RemainingRows {
     var retired = SourcePositions.ofGivenUp(build).stream().filter(this::mayRead).toList();
     List<Supplier<CompletionStage<Optional<String>>>> checks =
         List.of(
-            // Ask the store whether events were removed before the view read them, instead of
-            // relying on the view's recorded gap, because a paused view has not yet recorded that
-            // it has missed events.
+            // Ask the store whether events were swept before the view read them. The gap in the
+            // view's stored state is not enough, because a paused view has not yet noticed and
+            // recorded its gap.
             () -> reasonIf(gaps.lacksSweptEvents(build), "has missed deleted events"),
             () ->
                 reasonIf(
@@ -121,9 +122,9 @@ final class RemainingRows {
   }
 
   /**
-   * Returns a reason if the view has a non-empty table that has missed events, because a release of
-   * the application that does not declare the table has processed them. Such a release cannot have
-   * deleted rows from the table.
+   * Returns a reason if the view has a non-empty table that has missed events. This happens if an
+   * application release whose definition of the view lacks the table has processed events. Such a
+   * release cannot have deleted rows from the table.
    */
   private static Optional<String> partialTableOf(ProjectionState build) {
     return build.view().orElseThrow().tables().stream()

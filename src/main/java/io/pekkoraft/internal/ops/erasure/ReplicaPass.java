@@ -104,8 +104,10 @@ final class ReplicaPass {
   /**
    * Creates the erasure pass for one replica.
    *
-   * @param isLogDue whether the Raft log must be discarded even if the replica has no deletions to
-   *     erase. This is necessary after a replica of the node has been removed or replaced by a copy
+   * @param isLogDue whether the Raft log must be discarded even if the replica's database records
+   *     no deletions to erase. This is necessary after a replica of the node has been removed or
+   *     replaced by a copy, because the record of its deletions was lost with its database, while
+   *     the deleted payloads may still be in the log
    */
   ReplicaPass(ErasingNode node, LocalPeer peer, boolean isLogDue) {
     this.node = node;
@@ -247,11 +249,11 @@ final class ReplicaPass {
 
   /**
    * Tracks the progress of an unfinished copy of this replica from another node, and returns true
-   * if such a copy has files on this node.
+   * if such a copy has files on this node. These files may contain deleted data.
    *
    * <p>A copy that is making progress is left alone, because the source node has the same erasure
-   * deadline and aborts the copy in time. A stalled copy is assumed to have lost its source, so its
-   * files are deleted if {@code patience} allows that.
+   * deadline (see {@link ErasureSchedule}) and aborts the copy in time. A stalled copy is assumed
+   * to have lost its source, so its files are deleted if {@code patience} allows that.
    */
   private boolean watchCopy(Patience patience) {
     var bytes = peer.replica().copiedBytes();
@@ -278,8 +280,9 @@ final class ReplicaPass {
     var left = unswept.orElse(ids).stream().filter(Set.copyOf(ids)::contains).toList();
     unswept = Optional.of(left);
     if (!left.isEmpty()) {
-      // Send a read request to the group's writer (the actor that proposes its writes). If the
-      // writer has failed to start, it resumes its deletions only when the next request arrives.
+      // Send a read request to the group's writer (the actor that proposes its writes), and ignore
+      // the reply. The writer removes the remaining keys, but after a failed start it tries to
+      // start again only when a request arrives.
       node.client().ask(new Describe(left.get(0)), TIMEOUT);
       return state;
     }
@@ -307,10 +310,11 @@ final class ReplicaPass {
   }
 
   /**
-   * Makes the peer discard its Raft log, unless a follower that the pass waits for still needs the
-   * entries. The state is complete when the write-ahead log has deleted all of {@code oldRecords}.
-   * Under load, the peer must discard its log several times, because one record may contain both
-   * old and newer entries.
+   * Makes the peer discard its Raft log, unless a follower still needs the entries and {@code
+   * patience} requires waiting for that follower. The state is complete when the write-ahead log
+   * has deleted all of {@code oldRecords}. Under load, the peer must discard its log several times,
+   * because one record may contain both entries that are discarded and newer entries that are still
+   * kept.
    */
   private CompletionStage<Supplier<State>> discardLog(Patience patience) {
     var haveGone = oldRecords.flatMap(old -> peer.records().map(now -> now.first() > old.last()));
@@ -318,8 +322,9 @@ final class ReplicaPass {
       return enter(State.RELEASING_BATCHES);
     }
     var through = applied;
-    // With another journal plugin, continue after discarding the log once, because such a plugin
-    // does not expose which records it has deleted.
+    // If the peer stores its log in a journal plugin other than the library's write-ahead log,
+    // continue after discarding the log once, because such a plugin does not expose which records
+    // it has deleted.
     var next = haveGone.isEmpty() ? State.RELEASING_BATCHES : state;
     CompletionStage<Boolean> isNeeded =
         patience == Patience.NONE
@@ -337,10 +342,12 @@ final class ReplicaPass {
 
   /**
    * Waits until the replica no longer retains batches of writes from before this erasure, because
-   * those batches also contain the deleted payloads. A replica retains batches for its checkpoints
-   * (point-in-time sets of its database files, which backups and replica copies read) and for the
-   * archive (the continuous backup). Checkpoints are aborted when the deadline is near. Batches for
-   * the archive are always waited for, because dropping them would leave a gap in the archive.
+   * those batches also contain the deleted payloads. A replica retains the batches that follow each
+   * of its checkpoints (point-in-time sets of its database files, which backups and replica copies
+   * read), so that the reader of the checkpoint can catch up. It also retains batches until the
+   * archive (the continuous backup) has stored them. Checkpoints are deleted when the erasure's
+   * deadline is near. Batches for the archive are always waited for, because dropping them would
+   * leave a gap in the archive.
    */
   private State releaseBatches(Patience patience) {
     if (erasure.isEmpty()) {
@@ -351,8 +358,8 @@ final class ReplicaPass {
     if (erasure.get().hasRetainedWrites()) {
       return state;
     }
-    // Wait for the open read handles to close before rewriting, because a compaction keeps every
-    // value that an older read handle can still see.
+    // Wait for the open read handles (point-in-time views of the database) to close before
+    // rewriting, because a RocksDB compaction keeps every value that such a handle can still see.
     condition = erasure.get().whenHandlesEnd();
     return State.CLOSING_HANDLES;
   }

@@ -23,10 +23,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The gauges for the {@link ClusterStatus} as this node sees it, and for projections, the clock,
- * the downing of cluster nodes and the erasure of deleted data from disk. {@link MetricsCollector}
- * polls these values and passes them to the update methods. The number of time series does not
- * depend on the number of Raft groups or nodes.
+ * The gauges for the {@link ClusterStatus} as this node sees it, and for projections, the skew of
+ * this node's clock, the downing of cluster nodes and the erasure of deleted data from disk. {@link
+ * MetricsCollector} polls these values and passes them to the update methods. The number of time
+ * series does not depend on the number of Raft groups or nodes.
  */
 final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";

@@ -12,8 +12,8 @@ import java.time.Duration;
  * @param prometheus true to use a Prometheus registry, and false to use Micrometer's global
  *     registry
  * @param maxGroups the maximum number of Raft groups that have their own meters, at least 0
- * @param interval the time between two polls of the values for the gauges. This is an internal
- *     limit rather than a setting in that section
+ * @param interval the time between two polls of the values for the gauges. It comes from {@link
+ *     InternalLimits} instead of that section
  */
 record MetricsSettings(boolean prometheus, int maxGroups, Duration interval) {
   private static final String SECTION = "pekko-raft.metrics";

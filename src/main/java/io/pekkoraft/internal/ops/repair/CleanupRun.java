@@ -166,9 +166,10 @@ public final class CleanupRun {
       return consequences.report(store.await(CompletionStages.all(results)));
     } catch (RaftException failure) {
       // If the call consists of several writes, report an unknown outcome, because some writes may
-      // have succeeded. The original failure may state that the call had no effect, so the
-      // command-line tool would retry the page on another node. That node would then report the
-      // entities that this call has changed as skipped.
+      // have succeeded. RESET_NUMBERS needs a second write after the deletion. The original failure
+      // may state that the call had no effect, so the command-line tool would retry the page on
+      // another node. That node would see new versions for the entities that this call has changed,
+      // and would wrongly report them as skipped.
       var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
       if (hasSeveralWrites) {
         throw new OutcomeUnknown(
@@ -275,9 +276,10 @@ public final class CleanupRun {
   }
 
   /**
-   * Converts a conflict during the reset of a deleted entity's sequence numbers into an exception
-   * that explains the situation. The original conflict would suggest that the entity was left
-   * unchanged, although it has been deleted.
+   * Converts a conflict during the reset of a deleted entity's sequence numbers (see {@link
+   * RepairOption#RESET_NUMBERS}) into an exception that explains the situation. The reset conflicts
+   * if the entity has been written again since its deletion. The original conflict would suggest
+   * that the entity was left unchanged, although it has been deleted.
    */
   private static Throwable explainReset(String id, Throwable failure) {
     return ExceptionCauses.unwrapped(failure) instanceof SequenceConflict conflict
@@ -387,8 +389,9 @@ public final class CleanupRun {
 
   /**
    * Returns the risks of applying the cleanup to an entity, and adds notes about its other effects
-   * to {@code consequences}. A change that has a risk is rejected unless the operator forces it,
-   * whereas a note only informs the operator.
+   * to {@code consequences}. A risk describes possible harm, such as that the entity could no
+   * longer recover. A change that has a risk is rejected unless the operator forces it, whereas a
+   * note only informs the operator.
    */
   private List<String> risks(EntityInventory entity, RepairImpact consequences) {
     var risks = new ArrayList<String>();

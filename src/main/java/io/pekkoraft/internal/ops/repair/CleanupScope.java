@@ -21,8 +21,8 @@ import java.util.Set;
  *
  * @param id a persistence id or, if {@code byPrefix} is true, a prefix of persistence ids
  * @param from the lowest sequence number to delete. It must be 0 unless snapshots are deleted
- * @param to the highest sequence number to delete, or empty for the default. It must be empty if
- *     whole entities are deleted
+ * @param to the highest sequence number to delete, or empty for the default that each {@link Data}
+ *     constant describes. It must be empty if whole entities are deleted
  * @param minAge the minimum age of the selected entities' data (see {@link #olderThan}), or empty
  *     for any age
  */

@@ -98,8 +98,10 @@ final class RepairImpact {
     if (newest.isEmpty()) {
       return List.of();
     }
-    // Look for a snapshot that was saved before the entity's first event. The application has
-    // brought the state in such a snapshot from elsewhere, so no replay can reconstruct it.
+    // Look for a snapshot that was saved before the entity had any event: its sequence number is
+    // above that of the last event, or is the number at which the entity was last deleted as a
+    // whole (erasedAt). The application has brought the state in such a snapshot from elsewhere, so
+    // no replay can reconstruct it.
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())
@@ -111,8 +113,10 @@ final class RepairImpact {
               + ".");
     }
     var kept = entity.newestSnapshot(from - 1);
-    // Scan from the first event rather than from the remaining snapshot, so that an event that is
-    // missing directly after that snapshot is detected too.
+    // Look for a sequence number without an event that the recovery would have to replay. The store
+    // reports such a number only if it finds an earlier event in the scanned range. Scan from
+    // sequence number 1, so that a missing event directly after the remaining snapshot is detected
+    // too.
     var gap =
         store
             .await(store.ask(new Inspect(entity.id(), new SequenceRange(1, newest.get()))))

@@ -183,9 +183,10 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * Warns if a node retains a large amount of committed writes for a replica copy, a backup or the
-   * archive (the continuous backup). The node discards such writes when they occupy half of its
-   * spare disk space, so this warning uses a lower threshold.
+   * Warns if a node retains a large amount of committed writes that a replica copy to another node,
+   * a backup or the archive (the continuous backup) has yet to fetch. The node discards such writes
+   * when they occupy half of its spare disk space. This warning uses a lower threshold, so that the
+   * operator can act before that happens.
    */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;
@@ -252,8 +253,8 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * Returns true if some group whose replicas the library places needs more replicas than there are
-   * nodes, even after the nodes that are down have returned.
+   * Returns true if some group needs more replicas than there are nodes, even after the nodes that
+   * are down have returned. Only groups whose nodes the library chooses are considered.
    */
   private boolean hasTooFewNodes() {
     var expected = nodes(node -> node.isUp() || node.down()).size();

@@ -127,8 +127,9 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * Returns the names of the event groups, the placement group and the machine groups that are in
-   * service (see {@link Placed}). The list is empty until these groups have started on this node.
+   * Returns the names of the event groups, the placement group and the machine groups (see {@link
+   * Placed}), except for machine groups that are still being created. The list is empty until these
+   * groups have started on this node.
    */
   public List<String> placedGroups() {
     return placedNow().names();

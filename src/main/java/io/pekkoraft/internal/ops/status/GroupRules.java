@@ -44,7 +44,8 @@ final class GroupRules {
    *     known, for example because the group has no peer here. A peer that reports a different id
    *     belongs to another group with the same name
    * @param asked the explanations for all peers that were queried. If no member of the group has
-   *     responded, these peers are assumed to be the voters
+   *     responded, the group's configuration is unknown, and all these peers are assumed to be its
+   *     voters
    * @param nodeOf returns the name of the node on which a peer runs
    */
   GroupRules(String name, GroupId id, List<Explanation> asked, Function<PeerId, String> nodeOf) {
@@ -150,7 +151,8 @@ final class GroupRules {
 
   /**
    * Returns the problem that makes a voter unhealthy, or empty if the voter is healthy. A full disk
-   * takes precedence over other problems, because it determines whether the group rejects writes.
+   * takes precedence over other problems, because {@link Group#refusesWrites} looks for that
+   * problem in the result.
    */
   private Optional<Problem> whyUnhealthy(PeerId voter) {
     if (!peers.containsKey(voter)) {
@@ -170,7 +172,9 @@ final class GroupRules {
   private boolean makesUnhealthy(Problem problem) {
     return switch (problem.kind()) {
       case DISK_FULL, FOLLOWER_NEEDS_SNAPSHOT -> true;
-      case NO_LEADER -> leader.isPresent(); // An election does not affect the data.
+      // Having no leader is a problem of this replica only if the group has one. During an
+      // election, the replica's data is not affected.
+      case NO_LEADER -> leader.isPresent();
       default -> problem.fails(Check.READY);
     };
   }

@@ -22,8 +22,8 @@ record PlacedGroups(
     Optional<Integer> eventGroups, SortedMap<String, PlacementTable.MachineState> machines) {
 
   /**
-   * Returns the names of the event groups, the placement group, and the machine groups that are in
-   * service.
+   * Returns the names of the event groups, the placement group, and the machine groups, except for
+   * machine groups that are still being created and serve no requests yet.
    */
   List<String> names() {
     var serving =

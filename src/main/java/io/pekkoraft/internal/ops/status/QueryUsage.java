@@ -49,7 +49,7 @@ record QueryUsage(String query, int readers, long lagMillis) {
 
   /**
    * Returns the description of a feed in the status. Persistence ids and tags are omitted, because
-   * they may identify users and the status can be read without the admin token.
+   * they may identify users and the status can be read over HTTP without authorization.
    */
   private static String nameOf(Feed feed) {
     var kind = feed.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');

@@ -20,10 +20,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * could cost the group its quorum.
  *
  * <p>Once the latch has opened, it never closes again, so that a later failure on another node does
- * not remove this node from a load balancer. A node that restarts with its replicas does not need
- * the latch. As soon as its replicas have caught up, its groups again have the replicas that they
- * had before it stopped. Making such a node wait for other nodes would block a cold start of the
- * cluster.
+ * not remove this node from a load balancer.
+ *
+ * <p>A node that restarts with its replicas does not need the latch. As soon as its replicas have
+ * caught up, its groups again have the replicas that they had before it stopped. Making such a node
+ * wait for other nodes would block a cold start of a cluster whose nodes are started one by one,
+ * each after the previous node is ready.
  *
  * <p>This class is thread-safe.
  */

@@ -179,8 +179,9 @@ final class StatusCollector {
     var dataDirs = new HashMap<String, DataDir>();
     placement.ifPresent(
         known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
-    // A node that has lost its disk is listed with two data directories. Sort them so that the
-    // directory that the node uses now is recorded last, and therefore describes the node.
+    // A node that has lost its disk is listed with two data directories: the old one, which is DOWN
+    // or LOST, and its replacement. Sort them by state so that the replacement is recorded last,
+    // and therefore describes the node.
     dataDirs.values().stream()
         .sorted(Comparator.comparing(DataDir::state).reversed())
         .forEach(this::locate);
@@ -321,9 +322,9 @@ final class StatusCollector {
   }
 
   /**
-   * Returns a name for the node of a peer that is not associated with a data directory. A node that
-   * has no name yet is named after the peer. If the group runs only on this node, the configured
-   * name of this node is used instead.
+   * Returns a name for the node of a peer whose data directory the placement does not list, such as
+   * a peer that the application has spawned itself. A node that has no name yet is named after the
+   * peer. If the group runs only on this node, the configured name of this node is used instead.
    */
   private String nameOfNode(String group, PeerId peer) {
     var hasLocator = transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent();
@@ -345,8 +346,9 @@ final class StatusCollector {
   private Node node(
       String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
     var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
-    // Exclude the placement group from the replica count, as the status of the placement does,
-    // because the placement balances only the event groups (the groups that store the entities).
+    // Exclude the placement group (the Raft group that stores the placement) from the replica
+    // count, as PlacementStatus does, because the placement balances only the event groups (the
+    // groups that store the entities).
     var counted =
         replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();

@@ -57,8 +57,8 @@ public final class StopRules {
    *
    * <p>The update has to wait while stopping one more node could leave a group without a quorum. A
    * group is ignored if this node already has a healthy replica of it. A group is also ignored if
-   * all its intended replicas are healthy, even if the group is too small to tolerate the loss of a
-   * replica.
+   * it has as many healthy replicas as it is configured to have, even if that is too few to
+   * tolerate the loss of a replica.
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
     var waiting =

@@ -61,7 +61,8 @@ record DeletionDiagnosis(
   }
 
   /**
-   * Returns whether the projection has a gap, and whether that gap has been accepted.
+   * Returns whether the projection has a gap, and whether the application or an operator has agreed
+   * to do without the missing events, which makes the gap {@link Gap#ACCEPTED}.
    *
    * @param stored the stored state of the projection, or empty if the group that stores it has not
    *     responded. The gap is then {@code UNKNOWN}

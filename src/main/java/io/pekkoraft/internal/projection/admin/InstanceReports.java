@@ -49,13 +49,13 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
 
   /**
    * Returns these reports without those of runs that are about to stop because a rebuild has
-   * finished or was canceled.
+   * finished or was canceled. A <em>run</em> is one execution of an instance's stream and handler.
    *
    * <p>A rebuild fills a view (a projection's tables in the event store) again from the first
-   * event. During a rebuild, an instance has one run (an execution of its stream and handler) for
-   * each of two builds (sets of offsets and rows). Until the run of the discarded build notices the
-   * change, its node reports the instance twice, and one of the reports concerns rows that no
-   * longer exist.
+   * event. During a rebuild, the view has two <em>builds</em> (sets of offsets and rows), the old
+   * and the new, and each instance has one run for each build. When the rebuild ends, one build is
+   * discarded. Until the run for that build notices this, its node reports the instance twice, and
+   * one of the reports concerns rows that no longer exist.
    *
    * @param buildNumber the number of the only build that still exists
    */
@@ -95,7 +95,8 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
 
   /**
    * Returns one problem for each projection that keeps failing. The problems do not quote the
-   * failures, because they can be read without the admin token.
+   * failures, which may contain application data, because any HTTP client can read the problems
+   * without authorization.
    */
   List<Problem> problems() {
     var failing = where(InstanceReports::keepsFailing);

@@ -61,8 +61,9 @@ record ProjectionDiagnosis(
       return status(name, stored, current.orElse(own), Optional.empty());
     }
     Predicate<Report> isOfRebuild = it -> it.buildNumber() == next.get().header().buildNumber();
-    // While the served build is frozen (accepts no more events), instances run only for the
-    // rebuild. Count their reports for the served build too, so that they are not shown as stopped.
+    // The served build may be frozen, which means that it processes no more events so that the
+    // rebuild can catch up with it. The instances then run only for the rebuild. Count their
+    // reports for the served build too, so that they are not shown as stopped.
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
@@ -88,7 +89,8 @@ record ProjectionDiagnosis(
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
     // Omit stored instances that have neither a source nor an offset. Such an instance was rejected
-    // when it started, and must not be shown as stopped after the deployment has been rolled back.
+    // when it first started, and has never run. If the deployment that added it is rolled back, it
+    // would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())

@@ -93,8 +93,8 @@ public final class ProjectionMonitor {
   }
 
   /**
-   * Returns the status of all projections without any application data, for callers that do not
-   * have the admin token. Calls within one second share the same result.
+   * Returns the status of all projections without any application data, for HTTP clients that are
+   * not authorized to read such data. Calls within one second share the same result.
    */
   public CompletionStage<Listing> overview() {
     return overview.get();
@@ -194,8 +194,9 @@ public final class ProjectionMonitor {
   }
 
   /**
-   * Collects the instance reports of all nodes. Nodes without a data directory are not connected to
-   * each other, so such a node asks another node to collect the reports on its behalf.
+   * Collects the instance reports of all nodes. Nodes without a data directory hold no replicas,
+   * and are not connected to each other. Such a node therefore asks another node to collect the
+   * reports on its behalf.
    */
   private CompletionStage<InstanceReports> askNodes() {
     if (placement.node().isEmpty()) {

@@ -9,11 +9,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Derives problems for the cluster status from the status of one projection: missed events,
- * deletions that are delayed by a stopped or paused instance, and failed secondary indexes of the
- * projection's tables. An instance is the part of a projection that has one {@code ProjectionId}.
- * Problems about failing instances come from {@link InstanceReports} instead, because they must be
- * reported even if the event store is unavailable.
+ * Derives problems for the cluster status from the status of one projection. There are three kinds:
+ *
+ * <ul>
+ *   <li>The projection has missed events, for example because they were physically removed before
+ *       it had processed them.
+ *   <li>A stopped or paused instance delays the physical removal of deleted events, which the store
+ *       retains until the instance has processed them. An instance is the part of a projection that
+ *       has one {@code ProjectionId}.
+ *   <li>A secondary index of the projection's tables could not be computed for some rows.
+ * </ul>
+ *
+ * <p>Problems about failing instances come from {@link InstanceReports} instead, because they must
+ * be reported even if the event store is unavailable.
  */
 final class ProjectionProblems {
   private ProjectionProblems() {}

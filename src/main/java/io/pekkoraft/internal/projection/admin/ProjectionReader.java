@@ -59,7 +59,8 @@ public final class ProjectionReader {
    * Returns a page of the rows of a table, in key order. A page contains fewer than {@code limit}
    * rows if it reaches about 128 KiB.
    *
-   * @param table the name of the table, or the empty string for the view's unnamed table
+   * @param table the name of the table, or the empty string for a table that the application has
+   *     declared without a name
    * @param within the leading parts that a compound key must have. A number or an instant is
    *     written as in {@code 42} or {@code 2027-01-31T12:00:00Z}
    * @param prefix the prefix of the key, or of the key part that follows {@code within}. A number
@@ -117,8 +118,10 @@ public final class ProjectionReader {
 
   /**
    * Returns the state of a projection, and fails if the projection is known to have no view. A
-   * projection without any recorded instance is accepted, because after a rebuild the store records
-   * the view only when an instance starts.
+   * projection without any recorded instance (the part of a projection that has one {@code
+   * ProjectionId}) is accepted, because it may still have a view. After a rebuild has reset the
+   * stored state to process all events again, the store records the view only when an instance
+   * starts.
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)

@@ -36,7 +36,8 @@ public record SkippedEvent(
     /** An operator requested the skip with {@code ctl skip} or {@code ProjectionAdmin.skip}. */
     OPERATOR,
     /**
-     * The event could not be deserialized, and is listed in the setting {@code skip-unreadable}.
+     * The event could not be deserialized, and is listed in the query plugin's setting {@code
+     * skip-unreadable}, which names the events that queries may skip in that case.
      */
     SETTING,
     /** The offset was set manually, which may have skipped or repeated any number of events. */

@@ -199,7 +199,9 @@ public final class StoredTable {
               }
               return switch (outcome.get()) {
                 case COMMITTED -> completedStage(true);
-                case INTERRUPTED -> completedStage(false); // The build has been discarded.
+                // The build has been discarded, for example because a rebuild has ended, so its
+                // rows are gone.
+                case INTERRUPTED -> completedStage(false);
                 default -> delete(build, key, attempt + 1);
               };
             });
@@ -207,8 +209,8 @@ public final class StoredTable {
 
   /**
    * Returns the commit that deletes a row. The commit is conditional on the row's current revision,
-   * so that a delayed duplicate of the request cannot delete a row that is written later under the
-   * same key.
+   * a number that increases whenever the row is written. A delayed duplicate of the request
+   * therefore cannot delete a row that is written later under the same key.
    */
   private static Commit deletion(String name, long build, ProjectionRequests.Row row) {
     var transaction =

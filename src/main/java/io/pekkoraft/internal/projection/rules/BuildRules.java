@@ -112,8 +112,9 @@ final class BuildRules {
         change.put(key, ProjectionRecords.encodeFeeds(formerSources));
       }
       if (!ended.isEmpty()) {
-        // Delete one key of each discarded build immediately, because the deadline for erasing
-        // deleted data from disk is measured from the first deleted key.
+        // Delete one key of each discarded build immediately, instead of leaving all keys to the
+        // sweep. A replica must remove deleted data from its files within a configured time, and
+        // starts counting that time when it applies the deletion of a key.
         ended.forEach(keys -> change.delete(keys.view()));
         change.put(sweepMark, sweepFrom.orElseThrow());
         change.followWith(MutationBuilder.FollowUp.SWEEP);
@@ -125,6 +126,7 @@ final class BuildRules {
   /**
    * Returns the sources (tags and entity types) of the currently served build if {@code next}
    * replaces it with a build in which no instance has started reading. Otherwise the list is empty.
+   * An instance is the part of a projection that has one {@code ProjectionId}.
    *
    * <p>These sources are stored with the new build. Without them, the store could not detect that,
    * for example, the instance for one of the tags has not started again.

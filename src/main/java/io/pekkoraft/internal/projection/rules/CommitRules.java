@@ -57,7 +57,7 @@ import java.util.stream.Collectors;
 final class CommitRules {
   /**
    * The size limit for one write of a backfill, in bytes. The write stops after the row that
-   * exceeds this limit, so it nearly always fits into one batch.
+   * exceeds this limit, so it nearly always fits into one Raft command.
    */
   private static final int BACKFILL_BYTES = 64 << 10;
 
@@ -70,12 +70,17 @@ final class CommitRules {
   private final ViewRowReader rows;
 
   /**
-   * The revision of the rows that the request writes, which is the last offset of the store plus
-   * one. The offset of every earlier commit is at least as high as that commit's revision, so this
-   * revision is higher than all earlier revisions.
+   * The revision of the rows that the request writes. A later commit detects from a row's revision
+   * whether the row has changed since it was read.
    *
-   * <p>The request's own offset is not used as the revision, because it is assigned later, and the
-   * rows would then have to be encoded on the thread of the group's writer actor.
+   * <p>The event store gives each write an increasing number, its offset, which is unrelated to the
+   * projection offsets that a commit stores. The revision is the offset of the Raft group's last
+   * write plus one. The offset of every earlier commit is at least as high as that commit's
+   * revision, so this revision is higher than all earlier revisions.
+   *
+   * <p>The request's own offset is not used as the revision, because the group's writer (the actor
+   * that proposes the writes) assigns it later, and the rows would then have to be encoded on that
+   * actor's thread.
    */
   private final long revision;
 
@@ -137,7 +142,7 @@ final class CommitRules {
     }
     if (repeated > 0) {
       // If all offsets are already stored, an earlier attempt of this commit succeeded and its
-      // response was lost.
+      // response was lost. If only some are, the commit conflicts with the stored offsets.
       var outcome = repeated == commit.offsets().size() ? Outcome.COMMITTED : Outcome.OFFSET_MOVED;
       return change -> outcome;
     }
@@ -147,9 +152,10 @@ final class CommitRules {
       return change -> addIfItFits(offsets, change);
     }
     // A commit that does not fit into one Raft command is first stored in pieces, and then applied
-    // (see ViewChange). After storing such a commit, execute the request again only if it has
-    // offsets. The second execution recognizes from the stored offsets that the commit has already
-    // succeeded, which is impossible without offsets.
+    // (see ViewChange). The follow-up tells the caller what to do once such a commit is stored.
+    // SWEEP replies, and applies the pieces in the background. REPEAT_AND_SWEEP first executes the
+    // request again. That is possible only if the commit has offsets, because the second execution
+    // recognizes from the stored offsets that the commit has already succeeded.
     var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new CommitRules(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
@@ -263,8 +269,9 @@ final class CommitRules {
    * view version. Such a commit is rejected, because an older release drops the fields that it does
    * not know, even from a row that it only copies or moves.
    *
-   * <p>After an operator has rolled the view back, the view's recorded version is lower than the
-   * version of such rows, and the older release may overwrite them.
+   * <p>The check applies only while the view records a higher version than that of the transaction.
+   * An operator resets the recorded version with {@code ProjectionAdmin.rollBack}, after which the
+   * older release may overwrite such rows.
    */
   private boolean hasNewerRow(int version, ViewState view) {
     return view.newest().version() > version && highestVersion > version;
@@ -316,9 +323,10 @@ final class CommitRules {
 
   /**
    * Deletes the key of a row before the row is overwritten, so that the old value is later erased
-   * from disk. A put alone would leave the old value in the database files. One deleted key per
-   * commit is enough, because any deletion makes a replica rewrite its database files later, which
-   * removes all obsolete values.
+   * from disk. A put alone would leave the old value in the database files. The deletion of any
+   * key, however, makes a replica rewrite its database files within {@code
+   * pekko-raft.event-store.erase-within}. That rewrite removes all obsolete values, so one deleted
+   * key per commit is enough.
    */
   private void markForErasure(String key, ViewChange batch) {
     batch.delete(keys.row(key));
@@ -363,9 +371,9 @@ final class CommitRules {
 
   /**
    * Returns the index keys to store for a backfilled row. A backfill computes the keys of all
-   * indexes, not only those of the new index. If that computation has failed for an index that is
-   * already complete, for example because the row cannot be deserialized, the row keeps its stored
-   * keys for that index, so that the index stays usable.
+   * indexes, not only those of the new index. That computation can fail, for example because the
+   * row cannot be deserialized. If it has failed for an index that already covers all rows, the row
+   * keeps its stored keys for that index, so that the index stays usable.
    */
   private List<Bytes> sparingCompleteIndexes(List<Bytes> computed, Stored row) {
     var indexKeys = new ArrayList<Bytes>();

@@ -11,8 +11,9 @@ import java.util.List;
 
 /**
  * Rejects changes to the entity types that a projection instance reads, if the change would lose
- * events or deliver them out of order. {@link InstanceRules} applies these checks when an instance
- * registers its sources or claims slices.
+ * events or deliver them out of order. An instance is the part of a projection that has one {@code
+ * ProjectionId}. {@link InstanceRules} applies these checks when an instance registers its sources
+ * or takes over slices from another instance.
  *
  * <p>An instance has a single offset for all its entity types. Suppose that it has been reading
  * customers and orders, and that a new release of the application reads only customers. That
@@ -97,13 +98,14 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   }
 
   /**
-   * Checks that an instance that adds an entity type has not advanced since it verified that the
-   * type has no events before the instance's offset. Otherwise the instance could miss events of
-   * the added type.
+   * Checks that the offset of an instance that adds an entity type has not advanced since the
+   * instance started. Before it registers, such an instance verifies that it needs no event of the
+   * added type up to its offset. If the offset has advanced since then, the instance could miss
+   * events of that type.
    *
    * @param checkedTo the offset that the instance had at the time of that verification
-   * @throws SequenceConflict if another run of the instance, such as a run on a node with the
-   *     previous release, has advanced the offset since then
+   * @throws SequenceConflict if another execution of the same instance, for example on a node with
+   *     the previous release, has advanced the offset since then
    */
   void requireAddedTypesChecked(long checkedTo) {
     if (SliceHandover.addsType(state, key, sources)

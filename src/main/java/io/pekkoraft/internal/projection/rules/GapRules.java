@@ -13,11 +13,17 @@ import org.apache.pekko.Done;
 /**
  * Handles the requests that update the {@link ProjectionGap} of a build (the offsets and rows of a
  * projection since its creation or a rebuild). A build has a <em>gap</em> if deleted events were
- * removed from the store before the build had processed them.
+ * physically removed from the store before the build had processed them.
  *
- * <p>The requests record that a build has missed events, that the application or an operator
- * accepts missing events, and up to which offset the build ignores entities that were deleted as a
- * whole (see {@link SourceStarts}).
+ * <p>The requests record three things:
+ *
+ * <ul>
+ *   <li>The build has missed events.
+ *   <li>The application or an operator agrees that the build continues without the missing events,
+ *       possibly before any event is known to be missing.
+ *   <li>The build ignores the entities that were deleted as a whole up to a certain offset, so that
+ *       their missing events are not a gap (see {@link SourceStarts}).
+ * </ul>
  */
 record GapRules(StoredBuild build) {
   RequestDecision<Done> recordGap(RecordGap request) {
@@ -48,11 +54,12 @@ record GapRules(StoredBuild build) {
   }
 
   /**
-   * Updates the gap record of a build. The decision does nothing unless the build is currently
-   * served, is being filled by a rebuild, or is the build that the next rebuild will start.
+   * Updates the gap record of a build. The decision does nothing unless readers currently use the
+   * build, a rebuild is filling it, or the next rebuild will start it.
    *
    * @param number the build number
-   * @param next computes the new record from the stored record and the offset of this write
+   * @param next computes the new record from the stored record and the offset that the event store
+   *     assigns to this write
    */
   private RequestDecision<Done> changeGap(
       long number, BiFunction<ProjectionGap, Long, ProjectionGap> next) {

@@ -39,8 +39,9 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
       return change -> store(state.with(before.withGivenUp(false)), change);
     }
     requireSameNamespace(request, before);
-    // Keep the recorded sources if the request lists only some of them. The application's source
-    // may open its other queries later, and the instance must not release those in the meantime.
+    // Keep the recorded sources if the request lists only some of them. The application may open
+    // its queries one after another, and the instance must not give up the slices of a query that
+    // has not been opened yet.
     var isKnown = before.sources().containsAll(request.sources());
     if (!isKnown) {
       state.instances().forEach(other -> requireNoOverlap(request, other));
@@ -84,8 +85,9 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Extends the decision for a commit in which an operator sets offsets, so that the commit also
-   * adjusts the positions that are recorded for the instance's slices: see {@link
+   * Extends the decision for a commit in which an operator sets offsets. For slices that an
+   * instance has taken over, the store records how far the former owner had processed them. The
+   * extended commit also adjusts these positions to the new offset: see {@link
    * SliceHandover#offsetSet}.
    */
   RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {

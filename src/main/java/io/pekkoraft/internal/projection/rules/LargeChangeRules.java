@@ -38,8 +38,9 @@ final class LargeChangeRules {
    *
    * <p>Reads of rows wait, because only some of the rows have been changed. The projection's state
    * still shows the offsets from before the change, which is acceptable for most readers of that
-   * state. The exception is a linearizable read for one instance, because that instance may be
-   * about to resume from the offset.
+   * state. The exception is a linearizable read of the state of one instance (the part of a
+   * projection that has one {@code ProjectionId}). That instance may be about to resume from its
+   * offset, and would then process the events of the change again.
    */
   static boolean mustWait(Read<?> read, StoredBuild build) {
     if (read instanceof ReadProjection state) {
@@ -51,9 +52,9 @@ final class LargeChangeRules {
   }
 
   /**
-   * The decision for a read that {@link #mustWait}. It makes the group's writer execute the read
-   * again after the projection's sweep, the background task that applies the rest of the large
-   * change.
+   * The decision for a read that {@link #mustWait}. It makes the writer (the actor that executes
+   * the requests on the Raft group's leader) execute the read again after the projection's sweep,
+   * the background task that applies the rest of the large change.
    */
   static Done waitForSweep(MutationBuilder change) {
     change.followWith(MutationBuilder.FollowUp.WAIT);

@@ -19,14 +19,16 @@ import java.util.Optional;
  *       since, the leader does not validate the run's reads. If the replica still had 6, the run
  *       would write 7 again, and one event would be lost.
  *   <li>A key range is read between two commits, and not while a commit is being applied in several
- *       batches (see {@link ViewChange}). A range is validated only by its number of rows and its
- *       highest revision, and these may be the same in the middle of such a commit as after it.
+ *       batches (see {@link ViewChange}). The leader validates a range only by its number of rows
+ *       and the highest revision among them, which identifies the last commit that wrote one of the
+ *       rows. These two values may be the same in the middle of such a commit as after it.
  * </ul>
  *
- * <p>The stored offset shows whether the replica has applied the run's last commit. If that offset
- * carries the number of the run, the replica has also applied the start of the run and of its build
- * (the set of offsets and rows that the run writes). The revision of the offset alone would not
- * prove this, because each build counts its revisions from 1 again.
+ * <p>The replica's {@link StoredOffset} shows whether the replica has applied the run's last
+ * commit. That record contains a revision, which counts the writes of the offset, and the unique
+ * number of the run that wrote it. If the number is that of the reading run, the replica has also
+ * applied the start of the run and of its build (the set of offsets and rows that the run writes).
+ * The offset's revision alone would not prove this, because each build counts from 1 again.
  */
 public final class LocalReadRule {
   private LocalReadRule() {}

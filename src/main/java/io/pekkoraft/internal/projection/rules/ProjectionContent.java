@@ -25,7 +25,7 @@ public record ProjectionContent(ReadHandle handle) {
   /**
    * Returns the states of all projections in the group. The list includes projections that were
    * paused or given an offset before their first start, although these may not have a header record
-   * yet.
+   * yet (see {@link ProjectionKeys}).
    */
   public List<ProjectionState> projections() {
     var headers = new TreeSet<byte[]>(Arrays::compareUnsigned);

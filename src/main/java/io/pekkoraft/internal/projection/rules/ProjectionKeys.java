@@ -14,24 +14,26 @@ import java.util.Arrays;
 /**
  * The storage keys of one build of a projection. A <em>build</em> consists of the offsets and rows
  * of a projection since it was created or since a rebuild started. The rows belong to the
- * projection's <em>view</em>, which is the set of tables that it fills.
+ * projection's <em>view</em>, which is the set of tables that it fills. An <em>instance</em> is the
+ * part of a projection that has one {@code ProjectionId}.
  *
- * <p>All keys of a projection have the same slice, so they are stored in one Raft group. Restores,
- * backups and the scrub (the background verification of stored data) treat them like the keys of an
- * entity. The header record, which names the current builds, has the key {@code j slice name}. The
- * other keys have this layout:
+ * <p>All keys of a projection contain the same Pekko Persistence slice, which is derived from its
+ * name, so they are stored in one Raft group. Restores, backups and the scrub (the background
+ * verification of stored data) treat them like the keys of an entity. The header record, which
+ * names the current builds, has the key {@code j slice name}. The other keys have this layout, in
+ * which single letters are literal bytes:
  *
  * <pre>
  * w slice name build v                the state of the view (tables, indexes, sizes)
- *                    e                the instances that were rejected at their start
- *                    f                the sources that the previous build read
- *                    g                the record of missed events (the gap)
+ *                    e                the rejected instances: see {@link RejectionRules}
+ *                    f                the tags and entity types that the previous build read
+ *                    g                the record of missed events: see {@link GapRules}
  *                    n key            an instance
  *                    o key            the offset of an instance
- *                    p key            the offset of a partition
+ *                    p key            the offset of a partition of a source such as Kafka
  *                    r key            a row: see {@link RowKeys}
- *                    s                the summary of the skipped events
- *                    t reference      a skipped event
+ *                    s                the summary of the skipped events: see {@link SkipRules}
+ *                    t reference      a skipped event, identified by its instance and offset
  *                    x index-key key  an index entry, whose value is the row's key
  * </pre>
  */
@@ -125,8 +127,8 @@ final class ProjectionKeys {
   }
 
   /**
-   * Returns the position within the rows or the index entries that a key represents. This is the
-   * inverse of {@link #at}.
+   * Returns the position of a row or an index entry, which is the part of its storage key after the
+   * letter {@code r} or {@code x}. This is the inverse of {@link #at}.
    */
   byte[] positionOf(byte[] key) {
     return Arrays.copyOfRange(key, prefix.length + 1, key.length);

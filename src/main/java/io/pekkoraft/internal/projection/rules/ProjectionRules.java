@@ -68,7 +68,8 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
 
   /**
    * Performs one step of a projection's background work. The step applies the next batch of an
-   * unfinished large commit if there is one, and otherwise deletes keys of discarded builds.
+   * unfinished large commit if there is one. Otherwise it deletes keys of builds that are no longer
+   * needed, for example because a rebuild has replaced them.
    */
   private static RequestDecision<?> sweep(String name, ReadHandle store) {
     var served = StoredBuild.served(name, store);

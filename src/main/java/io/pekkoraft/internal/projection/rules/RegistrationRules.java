@@ -29,7 +29,9 @@ import org.apache.pekko.Done;
 record RegistrationRules(StoredBuild build) {
   RequestDecision<Registration> register(Register request) {
     if (!build.is(request.buildNumber())) {
-      // The build has been discarded, so the instance's first commit will be rejected.
+      // The build (the set of offsets and rows) that the request names has been discarded, for
+      // example by a rebuild. Record nothing and report no error, because the instance finds out
+      // when its first commit is rejected.
       return change -> new Registration(0, change.room());
     }
     if (build.header().origin() == Origin.OUTDATED) {
@@ -64,11 +66,13 @@ record RegistrationRules(StoredBuild build) {
 
   private static ViewState withIndexes(ViewState view, List<String> ids, long offset) {
     if (ids.stream().anyMatch(view.indexes()::hasFailed)) {
-      // Fill the failed index again, because this release may have corrected the index function.
+      // An index has failed, which means that its value could not be computed for some rows.
+      // Compute it again for all rows, because this release may have corrected the index function.
       return view.refilling(ids, offset);
     }
-    // Keep the declared indexes if all indexes of this instance are complete. An index that the
-    // instance does not declare stays complete until the instance writes a row.
+    // Keep the stored list of indexes if all indexes of this instance are complete, that is, have
+    // entries for all rows. An index that only another release declares thus stays complete until
+    // this instance writes a row without an entry in it.
     return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 
@@ -106,10 +110,11 @@ record RegistrationRules(StoredBuild build) {
    * Returns the release to record as the newest release of the view, given the release of the
    * registering instance.
    *
-   * <p>Each row records the view version that wrote it, which prevents an older release from
-   * overwriting newer rows. This method rejects the two cases that this check cannot protect
-   * against: a release that has different fields or tables under the same version, and a release
-   * that would fill a rebuild with a lower version than the rows that are currently served.
+   * <p>Each row records the view version that wrote it, and {@link CommitRules} rejects a commit in
+   * which an older release would overwrite a newer row. This method rejects the two cases that the
+   * check of the commits cannot protect against: a release that has different fields or tables
+   * under the same version, and a release that would fill the new rows of a rebuild with a lower
+   * version than that of the rows that readers currently see.
    */
   private Release newestWith(Release own) {
     var newest = newestIn(build);
@@ -161,9 +166,9 @@ record RegistrationRules(StoredBuild build) {
 
   private void requireExactView(Register request, ProjectionState state) {
     var hasView = request.indexes().isPresent();
-    // If the instance has no view, tell the operator to finish the rebuild with --finish. Only
-    // instances with a view take part in the rebuild of a view, so the rebuild would not finish by
-    // itself.
+    // The remedy is a rebuild, which processes all events again. If this instance has no view, the
+    // operator must also end the rebuild with --finish. Only instances with a view take part in the
+    // rebuild of a view, so the rebuild would not finish by itself.
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
             + build.name()

@@ -61,9 +61,10 @@ record RejectionRules(StoredBuild build) {
   }
 
   /**
-   * Extends the decision that retires an instance, so that it also removes the rejection of that
-   * instance. The view is then served without the instance's tag or entity type. If other instances
-   * read other slices of that entity type, the rejection remains.
+   * Extends the decision that retires an instance (an operator's declaration that the application
+   * no longer starts it), so that it also removes the rejection of that instance. Readers can then
+   * query the view again, although it lacks the events of the instance's tag or entity type. If
+   * other instances read other slices of that entity type, the rejection remains.
    */
   RequestDecision<Boolean> retiring(String instance, RequestDecision<Boolean> retirement) {
     var read = SourcePositions.sourcesOf(build.state(Optional.empty()));
@@ -98,9 +99,10 @@ record RejectionRules(StoredBuild build) {
   /**
    * Fails the request of a view's reader if the view has a rejected instance.
    *
-   * @param inBuild the number of the build (set of offsets and rows) that the request names.
-   *     Readers pass {@code ProjectionRequests.SERVED}. Handlers and an operator's deletion of a
-   *     row name a specific build, and are not affected
+   * @param inBuild the number of the build (set of offsets and rows) that the request names. The
+   *     application's readers pass the placeholder {@code ProjectionRequests.SERVED}, and only
+   *     their requests are failed. The projection's handlers, and an operator who deletes a row,
+   *     pass a real build number
    */
   void requireNoneForReader(long inBuild) {
     var rejections =

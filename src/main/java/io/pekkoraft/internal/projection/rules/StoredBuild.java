@@ -74,8 +74,9 @@ final class StoredBuild {
   }
 
   /**
-   * Returns the names of all projections that have a header record. This includes dropped
-   * projections, because they keep their header.
+   * Returns the names of all projections that have a header record, which is the record that names
+   * a projection's current builds. This includes projections that an operator has dropped, because
+   * they keep their header.
    */
   private static List<String> names(ReadHandle store) {
     var names = new ArrayList<String>();
@@ -181,7 +182,9 @@ final class StoredBuild {
 
   /**
    * Reads the record of the events that a build has missed or is allowed to miss. The keys may
-   * belong to any build, because a forced rebuild writes this record before its build starts.
+   * belong to any build, including one that has not started. An operator who forces a rebuild
+   * accepts that deleted events are missing, and that is written to this record before the new
+   * build starts.
    */
   ProjectionGap gapIn(ProjectionKeys buildKeys) {
     return store.get(buildKeys.gap()).map(ProjectionRecords::gap).orElse(ProjectionGap.NONE);

@@ -94,8 +94,8 @@ final class ViewChange {
    * writes nothing and its result is false.
    *
    * @param offsets the mutations that store the commit's offsets and skipped events
-   * @param afterCommit the follow-up action through which the writer starts applying the pieces of
-   *     a large change
+   * @param afterCommit the {@link FollowUp} that makes the writer start applying the pieces once a
+   *     large change is committed
    */
   RequestDecision<Boolean> finish(
       Mutations offsets,
@@ -154,8 +154,9 @@ final class ViewChange {
   }
 
   /**
-   * Applies the next pieces of an unfinished large change. The writer then executes the current
-   * request again instead of responding to it.
+   * Applies the next pieces of an unfinished large change. This decision replaces that of the
+   * request that the writer is executing, so the writer afterwards executes that request again
+   * instead of responding to it.
    */
   static RequestDecision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();

@@ -106,8 +106,8 @@ final class ViewRowReader {
 
   /**
    * Returns the encoded row with the given key, or empty if there is no such row. Rows are looked
-   * up one at a time, because RocksDB's {@code multiGet} is slower for rows: it looks up each
-   * absent key twice.
+   * up one at a time, because RocksDB's {@code multiGet} looks up each absent key twice, which
+   * makes it slower for this purpose.
    */
   Optional<byte[]> lookUp(String key) {
     return store.get(keys.row(key));
@@ -115,7 +115,7 @@ final class ViewRowReader {
 
   /**
    * Returns the position of the first row at or after {@code position} whose key is not excluded,
-   * or {@link #END} if there is no such row.
+   * or {@link #END} if there is no such row. The position of a row is its key in UTF-8.
    */
   Bytes firstFrom(Bytes position, Predicate<String> isExcluded) {
     var first = new ArrayList<Bytes>();

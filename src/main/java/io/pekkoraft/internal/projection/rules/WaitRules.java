@@ -26,17 +26,22 @@ import java.util.Optional;
  * offsets and rows that readers currently use.
  *
  * <p>It would be wrong to require that the offset of each projection instance has reached the
- * offset of the goal. An instance advances with the entries of its own feed (the tag or slice range
- * that it reads), and that feed may be idle. The rule therefore looks for the last entry of the
- * feed up to the goal. For example, suppose that the goal is offset 900 and an instance is at 700.
- * If its feed has no entry from 701 to 900, the instance is not behind. If the last such entry is
- * 820, the reader waits until the instance has committed 820.
+ * offset of the goal. An instance advances with the entries (events or durable states) of its own
+ * feed (the tag or slice range that it reads), and that feed may be idle. The rule therefore looks
+ * for the last entry of the feed up to the goal. For example, suppose that the goal is offset 900
+ * and an instance is at 700. If its feed has no entry from 701 to 900, the instance is not behind.
+ * If the last such entry is 820, the reader waits until the instance has committed 820.
  *
- * <p>Two cases are left for the reader's node to decide: feeds that are stored in other Raft
- * groups, and a view that has passed the goal but may have skipped or missed some of its events.
+ * <p>The rule sees only the data of the Raft group that stores the view. It therefore leaves two
+ * cases for the reader's node to decide: feeds that are stored in other Raft groups, and a view
+ * that has passed the goal, but may have skipped some of its events or may have missed events that
+ * were deleted.
  */
 final class WaitRules {
-  /** A part of the view's source that must still be processed up to the offset {@code neededTo}. */
+  /**
+   * A part of the view's source, that is, one feed with the offset up to which it is processed,
+   * that must still be processed up to the offset {@code neededTo}.
+   */
   private record Behind(Position part, long neededTo) {}
 
   private final AwaitView request;
@@ -143,9 +148,10 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if the goal is an event, and the list of skipped events may contain that event or
-   * an earlier event of its entity. The list is ignored for {@link WaitGoal.Current}, because a
-   * single skip would otherwise make all such waits fail.
+   * Returns true if the goal is an event, and the projection's list of skipped events may contain
+   * that event or an earlier event of its entity. The list is ignored for {@link WaitGoal.Current}.
+   * That goal covers all earlier writes, so a single skip would otherwise make every later wait of
+   * that kind fail.
    */
   private boolean hasSkipped() {
     return goal instanceof WaitGoal.Event event

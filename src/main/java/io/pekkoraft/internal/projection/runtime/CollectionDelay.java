@@ -20,11 +20,12 @@ import org.apache.pekko.Done;
  * of that pause together. A pause does not delay a backlog, and an event that follows a quiet
  * period is committed immediately.
  *
- * <p>A reader may be waiting on any node, so only the leader of the view's Raft group is aware of
- * the reader. During a pause, the instance therefore keeps a {@link WatchWaits} long poll open at
- * that leader, and the response ends the pause. If a reader is waiting, the instance does not pause
- * for one second, and polls again before that second is over. With a steady stream of waiting
- * readers, no reader therefore has to wait for the response to the poll.
+ * <p>A reader on any node waits by sending a request to the leader of the view's Raft group, so
+ * only that leader is aware of the reader. During a pause, the instance therefore keeps a {@link
+ * WatchWaits} long poll open at that leader, and the response ends the pause. If the response
+ * reports a waiting reader, the instance makes no pauses during the next second, and polls again
+ * before that second is over. With a steady stream of waiting readers, no reader therefore has to
+ * wait for the response to the poll.
  *
  * <p>This class is thread-safe.
  */
@@ -36,7 +37,7 @@ final class CollectionDelay implements ReadPacing {
   static final Duration INTERVAL = Duration.ofMillis(100);
 
   /**
-   * The time for which the instance does not pause after it has learned that a reader is waiting.
+   * The period without any pauses that begins when the instance learns that a reader is waiting.
    */
   static final Duration HURRY = Duration.ofSeconds(1);
 

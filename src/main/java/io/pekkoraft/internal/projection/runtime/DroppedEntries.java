@@ -56,9 +56,9 @@ final class DroppedEntries {
   private static final Duration PATIENCE = Duration.ofMillis(50);
 
   /**
-   * The number of polls of the projection's state between two searches for unprocessed entries
-   * while the run is idle. The search asks the store, and therefore also finds entries that no
-   * query of the run has read.
+   * The number of calls of {@link #observe}, which occur about once a second, between two searches
+   * for unprocessed entries while the run is idle. The search asks the store, and therefore also
+   * finds entries that no query of the run has read.
    */
   private static final int POLLS_PER_SEARCH = 10;
 
@@ -115,8 +115,8 @@ final class DroppedEntries {
 
   /**
    * Returns a stage that completes when this class has finished its latest write of the offset.
-   * Each commit of the run waits for the stage, because a commit is based on the revision of the
-   * stored offset.
+   * Each commit of the run waits for the stage, because a commit must name the current revision of
+   * the stored offset, which every write of the offset increments.
    */
   CompletionStage<?> saved() {
     return saved.get();
@@ -128,8 +128,10 @@ final class DroppedEntries {
   }
 
   /**
-   * Receives the projection's stored state after each poll. Unless there has been a new write, this
-   * causes only stale reads, which need no quorum.
+   * Receives the projection's stored state, which the {@link InstanceActor} polls periodically.
+   * While the run is idle, some of these calls start a search for unprocessed entries. The search
+   * is a stale read, which needs no quorum, and it leads to a trial only if it finds entries that
+   * no earlier search has found.
    */
   void observe(ProjectionState state) {
     actor.tell(new Observed(state));
@@ -150,8 +152,8 @@ final class DroppedEntries {
     private long passedTo;
 
     /**
-     * The end offset of the source according to the last search that started a trial. It prevents
-     * repeated trials for the same entries.
+     * The offset up to which the store had entries at the time of the last search that started a
+     * trial. It prevents repeated trials for the same entries.
      */
     private long searchedTo;
 
@@ -247,8 +249,9 @@ final class DroppedEntries {
      * since the trial started.
      *
      * <p>This write cannot race with a commit of the run. The phase sets {@link #saved} before it
-     * checks for pending envelopes, and an envelope becomes pending before its commit reads {@link
-     * #saved}. So either this phase sees the envelope, or the commit waits for this write.
+     * checks whether the run has uncommitted envelopes, and the run registers an envelope as
+     * uncommitted before the envelope's commit reads {@link #saved}. So either this phase sees the
+     * envelope, or the commit waits for this write.
      */
     private Behavior<Message> saving(Object start, long end, long checkedTo) {
       var saving = new CompletableFuture<Done>();

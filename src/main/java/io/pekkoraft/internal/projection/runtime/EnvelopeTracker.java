@@ -53,15 +53,16 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private record Pending(long ordinal, long createdAt) {}
 
   /**
-   * Describes an offset that is carried by one or more parts of a split event, although a query
-   * cannot resume directly after these parts. Offset objects are kept so that they can be compared
-   * by identity, because different elements can have equal offsets.
+   * Describes an offset after which a query cannot resume exactly, because it is carried by a part
+   * of a split event that has no offset of its own. Such a part shares its offset with another
+   * element. Offset objects are kept so that these elements can be told apart by identity.
    *
    * @param event the offset of the whole event
    * @param ofPart the offset object of the first such part
    * @param ofEarlier the offset object of the element before that part if it has an equal value,
-   *     and otherwise null. The offsets of imported events are consecutive, so that element may be
-   *     a different event
+   *     and otherwise null. That element may be a different event. Events that were imported from
+   *     another journal have consecutive offsets, which leave no room for parts, so their parts get
+   *     the offset of the preceding event
    */
   private record SharedOffset(long event, Object ofPart, @Nullable Object ofEarlier) {}
 
@@ -181,8 +182,10 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     if (previous != null && !repeatsOffset) {
       sharedOffsets.remove(previous.offset());
     }
-    // Exclude the earlier element by the identity of its offset. If the source buffers elements,
-    // the query may already have delivered a part of a split event that has an equal offset.
+    // Find out whether the envelope is a part without an offset of its own. If the source buffers
+    // elements, the query may already have delivered such a part while this envelope is still the
+    // earlier element with an equal offset (see SharedOffset). Recognize the earlier element by the
+    // identity of its offset object.
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
     // If the source has copied the offset object, identity does not help, and the first envelope

@@ -100,7 +100,8 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
 
     /**
      * Spawns the actor of an actor-based handler. Pekko Projection 1.0.0 cannot be left to do this,
-     * because it calls a method that later versions of Pekko no longer have.
+     * because its code for spawning the actor calls a method that later versions of Pekko no longer
+     * have.
      */
     <T> void spawn(ActorHandlerInit<T> withActor) {
       var supervised =
@@ -149,8 +150,9 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Stores the offset of an envelope, and then calls the handler. If the envelope is skipped, a
-     * second commit is needed to record the skip, because the offset has already been stored.
+     * Stores the offset of an envelope, and then calls the handler. If the handler fails and the
+     * envelope is skipped, a second commit is needed to add it to the stored list of skipped
+     * envelopes, which is normally updated together with the offset.
      */
     CompletionStage<Done> processAtMostOnce(ReceivedEnvelope<E> one) {
       return run.saveAfter(List.of(one))
@@ -168,8 +170,9 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
      * own are skipped.
      *
      * @param isSearch true if an operator has requested to skip the first envelope of the group. A
-     *     failing group is then split regardless of the recovery strategy. If a different envelope
-     *     turns out to fail, the recovery strategy applies to that envelope, which may fail the run
+     *     failing group is then split regardless of Pekko's {@code HandlerRecoveryStrategy}, in
+     *     order to find the envelope that fails. If that is a different envelope, the strategy
+     *     applies to it, which may fail the projection instance
      */
     CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {

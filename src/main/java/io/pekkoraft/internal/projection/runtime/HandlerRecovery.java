@@ -99,9 +99,10 @@ final class HandlerRecovery<E> {
     }
     var isOrdered = run.skips.isOrdered(envelope);
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
-    // Do not report a non-fatal failure while an operator's skip is uncommitted. If the skip
-    // command saw this later failure first, it would conclude that the event to skip had been
-    // processed.
+    // While a skip that an operator has ordered is not committed yet, report only a failure that
+    // ends the run. The operator's command watches the reported failures (see ProjectionSkips). If
+    // it saw a failure at a later envelope before it saw the stored skip, it would conclude that
+    // the event to skip had been processed.
     if (endsRun || !run.skips.hasUnstoredOrder()) {
       run.report(
           new InstanceProgress.EnvelopeFailed(

@@ -116,7 +116,11 @@ final class InstanceActor<O, E> {
   private final CompletableFuture<Done> stopped;
   private final InstanceProgress progress;
 
-  /** The first stored state that the instance read, or null until the store has responded. */
+  /**
+   * The first stored state that the instance read, or null until the store has responded. It shows
+   * whether the projection was dropped (removed by an operator) before or after this actor started:
+   * see {@link InstanceDirectives#reasonToWait}.
+   */
   private @Nullable ProjectionState first;
 
   /**
@@ -125,7 +129,10 @@ final class InstanceActor<O, E> {
    */
   private @Nullable ProjectionState begunIn;
 
-  /** The latest attempt to switch readers to the rebuild in which this instance takes part. */
+  /**
+   * The latest attempt to switch the view's readers to the rebuilt rows: see {@link
+   * #attemptSwitch}.
+   */
   private CompletableFuture<Done> switchover = CompletableFuture.completedFuture(Done.done());
 
   /** Completes when the most recently started run has terminated. */
@@ -256,7 +263,9 @@ final class InstanceActor<O, E> {
       progress.forgetFailures();
       return ended();
     } else if (failure instanceof Interrupted) {
-      return starting(); // A commit has detected a directive before the poll did.
+      // The store has rejected a request of the run because of a directive that no poll has seen
+      // yet.
+      return starting();
     } else if (run.isOwnAbruptEnd(failure)) {
       return Behaviors.stopped(); // The actor system is terminating.
     }
@@ -388,9 +397,9 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * If this actor fills a rebuild, tries to switch the view's readers to the rebuilt rows. The
-   * actor does this instead of the run, because there is no run after the source has completed. A
-   * failed attempt is repeated after a later poll.
+   * If this actor fills the new rows of a rebuild, tries to switch the view's readers to these rows
+   * (see {@link RebuildSwitchover}). This is a task of the actor and not of the run, because there
+   * is no run after the source has completed. A failed attempt is repeated after a later poll.
    */
   private void attemptSwitch(ProjectionState state) {
     if (state.header().isOfRebuild() && switchover.isDone()) {
@@ -407,7 +416,8 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * Reads the stored state, and retries acquiring any slices that the instance is waiting for.
+   * Reads the stored state, and tries again to acquire any slices that the instance is waiting to
+   * take over from another instance (see {@code SliceHandover}).
    *
    * <p>The read may be stale. If the response is missing a write that this instance has already
    * seen, then either the responding replica is behind, or the write was lost when the group was

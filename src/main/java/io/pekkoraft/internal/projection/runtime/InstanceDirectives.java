@@ -19,13 +19,14 @@ import java.util.Optional;
  */
 final class InstanceDirectives {
   /**
-   * The reason why an instance does not start a run. While an actor of the instance waits, its node
-   * omits it from the reports for the projection status.
+   * The reason why an instance does not start a run (one execution of its stream and handler).
+   * While an {@link InstanceActor} waits for such a reason, its node omits that actor from the
+   * reports for the projection status.
    */
   enum Wait {
     /**
-     * The projection has been dropped. A run would create the projection again, and process all
-     * envelopes a second time.
+     * An operator has dropped the projection, which removes its offsets and rows. A run would
+     * create the projection again, and process all envelopes a second time.
      */
     DROPPED(
         "was dropped. When any of its instances starts again, all instances start from the"
@@ -36,8 +37,8 @@ final class InstanceDirectives {
      */
     OTHER_LANE("waits for a rebuild."),
     /**
-     * The build is frozen, which means that it accepts no more envelopes so that a rebuild can
-     * replace it. The commits of a run would be rejected.
+     * The build is frozen, which means that it accepts no more envelopes, so that the new build of
+     * a rebuild can catch up with it and replace it. The commits of a run would be rejected.
      */
     FROZEN("leaves the old rows as they are, until the rebuild ends.");
 
@@ -55,8 +56,9 @@ final class InstanceDirectives {
    * Returns true if a directive has been issued since the instance last started: a rebuild, a
    * rollback (which lets an older release of the application overwrite newer rows), a drop, an
    * order to skip an event, a pause or a resume. Resuming an instance that is not paused is also a
-   * directive, which cancels the instance's back-off. A handover of slices to or from the instance
-   * also requires a restart.
+   * directive, with which an operator restarts a failed instance without waiting for its back-off
+   * delay. An instance must also restart if it has taken over slices from another instance, or has
+   * lost slices to one.
    *
    * @param begunIn the state in which the instance last started
    */

@@ -50,8 +50,9 @@ final class InstanceProgress {
   record UpkeepFailed(Throwable cause) implements Event {}
 
   /**
-   * The number of polls that must find a run idle before the instance is considered to have
-   * recovered from earlier failures.
+   * The number of times that the {@link InstanceActor}, which checks about once a second, must find
+   * a run without uncommitted envelopes before the instance is considered to have recovered from
+   * earlier failures.
    */
   private static final int IDLE_POLLS = 60;
 
@@ -64,12 +65,14 @@ final class InstanceProgress {
   private int idlePolls;
 
   /**
-   * The number of failures since the last commit or reset. It counts each failed run, and each
-   * failure on an envelope that was then retried or skipped.
+   * The number of failures since the last commit or call of {@link #forgetFailures}. It counts each
+   * failed run, and each failure on an envelope that was then retried or skipped.
    */
   private int failures;
 
-  /** The number of runs that have failed since the last commit or reset. */
+  /**
+   * The number of runs that have failed since the last commit or call of {@link #forgetFailures}.
+   */
   private int failedRuns;
 
   private Optional<Failure> lastFailure = Optional.empty();
@@ -103,8 +106,9 @@ final class InstanceProgress {
         count(failure.cause());
       }
     } else if (event instanceof UpkeepFailed failure && failures == 0) {
-      // Show a failure of background work only if no other failure is counted, so that it cannot
-      // hide a failing event that may have to be skipped.
+      // The status shows only the last failure. Show a failure of background work only if no other
+      // failure is counted, so that it cannot hide the offset of a failing event, which an operator
+      // needs in order to skip that event.
       show(failure.cause());
     }
   }
@@ -132,7 +136,7 @@ final class InstanceProgress {
                 located.map(EnvelopeFailed::offset)));
   }
 
-  /** Records that a poll has found the run without pending envelopes. */
+  /** Records that the actor's periodic check has found the run without uncommitted envelopes. */
   void wasIdle() {
     if (++idlePolls >= IDLE_POLLS) {
       forgetFailures();

@@ -106,8 +106,8 @@ final class KafkaCheck {
   /**
    * Checks an envelope that the source has delivered. The first record of a partition, and any
    * record whose offset does not increase, causes a check that the partition has not been
-   * re-created or truncated. Call this method before the run advances its position to the
-   * envelope's offset.
+   * re-created or truncated. That check uses the offset from {@code position}, so call this method
+   * before the run advances that offset to the envelope's offset.
    */
   void inspect(MergeableOffset<?> offset, Object envelope) {
     if (admin == null && isRecord(envelope)) {
@@ -128,9 +128,9 @@ final class KafkaCheck {
 
   /**
    * Fails if a partition has been truncated to before its processed offset, or if its topic has
-   * been re-created. The method first records in the event store that the projection has missed
-   * records, because the loss can no longer be detected once the new partition has grown past the
-   * old offset.
+   * been re-created. Before it fails, the method records in the event store that the projection has
+   * missed records, because the loss can no longer be detected once the new partition has grown
+   * past the old offset.
    *
    * @param processedTo the offset of the last processed record, by partition name
    */

@@ -81,8 +81,8 @@ final class KnownOffsets {
 
   /**
    * For each partition, the most recent ranges of offsets that the source has jumped over, for
-   * example because of compaction. The inner map has the exclusive end of a range as its key, and
-   * the exclusive start as its value.
+   * example because Kafka's log compaction has removed the records. The inner map has the exclusive
+   * end of a range as its key, and the exclusive start as its value. See {@link #wasOvertaken}.
    */
   private final Map<Name, TreeMap<Long, Long>> jumps = new HashMap<>();
 
@@ -94,8 +94,9 @@ final class KnownOffsets {
    * Creates the offsets of a run, which are serialized by the given store.
    *
    * @param key the key of the instance's {@code ProjectionId}
-   * @param isExact false if an envelope may be processed more than once. A partition can then move
-   *     to another instance without restarting either instance
+   * @param isExact false if an envelope may be processed more than once. The offset of a partition
+   *     is then committed without the check of its revision, so the partition can move to another
+   *     instance without causing a rejected commit and a restart
    */
   KnownOffsets(PluginStore store, String key, boolean isExact) {
     this(

@@ -31,7 +31,8 @@ public abstract class ProcessingStrategy<E> {
   interface Started<E> {
     /**
      * Returns the flow that processes the envelopes and stores their offsets. The flow emits one
-     * element for each commit or, in a projection with a view, for each envelope.
+     * element for each commit or, in a projection with a view, for each batch of envelopes that it
+     * has collected.
      */
     Flow<ReceivedEnvelope<E>, Done, NotUsed> flow();
 

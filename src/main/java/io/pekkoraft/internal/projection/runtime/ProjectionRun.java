@@ -117,7 +117,8 @@ final class ProjectionRun<O, E> {
 
   /**
    * The kill switches of the run's active streams. Each stream has its own switch, because a shared
-   * switch would complete the streams in an order that differs when a simulation is replayed.
+   * switch would complete the streams in a nondeterministic order, and the library's simulation
+   * tests must be reproducible.
    */
   private final Queue<KillSwitch> streams = new ConcurrentLinkedQueue<>();
 
@@ -131,8 +132,9 @@ final class ProjectionRun<O, E> {
       new AtomicReference<>(CompletableFuture.completedStage(Done.done()));
 
   /**
-   * The write that marks the projection as incomplete after an event may have been lost. The stage
-   * is already complete if there has been no such write. See {@link #verifyOrder}.
+   * The write that records in the store that the projection has missed events, after an envelope
+   * that arrived out of order may have been lost. The stage is already complete if there has been
+   * no such write. See {@link #verifyOrder}.
    */
   private volatile CompletionStage<?> lossRecorded = CompletableFuture.completedStage(Done.done());
 
@@ -249,9 +251,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Checks that the instance may start to read the given feeds, which it may not if it would miss
-   * deleted events. The feeds are checked one at a time, because the check of one feed may record
-   * an accepted gap that also covers the next feed.
+   * Checks that the instance may start to read the given feeds. It may not if it would miss deleted
+   * events, unless the application or an operator accepts that (see {@link GapDetector}). The feeds
+   * are checked one at a time, because the check of one feed may store such an acceptance, which
+   * then also covers the next feed.
    */
   private CompletionStage<Done> admit(List<Feed> feeds) {
     var admitted = CompletableFuture.completedStage(Done.done());
@@ -276,9 +279,10 @@ final class ProjectionRun<O, E> {
 
   /**
    * Records the feeds of a query in the store, and returns the slice ranges of those feeds that
-   * this instance owns. The stage fails with {@code Interrupted} if the stored state requires a
-   * restart. For example, if slices have moved between instances, the offset from which the source
-   * was opened is outdated, and a new run must open the source again.
+   * this instance owns. The stage fails with {@link Interrupted}, which makes the {@link
+   * InstanceActor} start a new run, if the stored state requires a restart. For example, if slices
+   * have moved between instances, the offset from which the source was opened is outdated, and a
+   * new run must open the source again.
    */
   private CompletionStage<List<Share>> sharesOf(List<Feed> query) {
     sources.add(query);
@@ -298,9 +302,10 @@ final class ProjectionRun<O, E> {
 
   /**
    * Asks the application for the initial offset and stores it, if the instance is new and the
-   * source provides an initial offset. The offset typically comes from the offset table of a
-   * previous journal. If the application returns no offset, that result is stored too, because the
-   * table may no longer exist at the next start.
+   * source provides an initial offset. The application typically reads that offset from the
+   * database table in which the projection kept its offsets before it was migrated to this library.
+   * If the application returns no offset, that result is stored too, because the table may no
+   * longer exist at the next start.
    *
    * @return the failure to obtain the offset if {@link #postponeIfSlicesMayMove} has postponed that
    *     failure, or empty otherwise
@@ -329,8 +334,9 @@ final class ProjectionRun<O, E> {
    * fails. Otherwise it completes with the failure, which is thrown later if an envelope arrives.
    *
    * <p>The failure is postponed because an instance that takes over slices from another instance
-   * needs no initial offset, and the offset table of the previous journal may have been removed
-   * long ago. Such a handover interrupts the run before it receives an envelope.
+   * needs no initial offset, and the table from which the application reads that offset may have
+   * been removed long ago. Such a handover restarts the instance before this run receives an
+   * envelope (see {@link #sharesOf}).
    */
   private CompletionStage<Optional<Throwable>> postponeIfSlicesMayMove(Throwable failure) {
     return stored
@@ -345,8 +351,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the initial offset. A view does not contain the events before that offset, so for a view
-   * the offset is also recorded as a skip, which makes the status report the view as incomplete.
+   * Stores the initial offset. A view does not contain the events before that offset. For a view,
+   * the offset is therefore also added to the projection's list of skipped events, which makes the
+   * projection status report the view as incomplete.
    */
   private CompletionStage<Done> saveInitial(O offset) {
     if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
@@ -403,8 +410,8 @@ final class ProjectionRun<O, E> {
 
   /**
    * Reads the stored state of this run's build, which may be the build that a rebuild is filling
-   * rather than the served build. The stage fails with {@code Interrupted} if the build has been
-   * discarded.
+   * rather than the build that readers see. The stage fails with {@code Interrupted} if the build
+   * has been discarded.
    */
   private CompletionStage<ProjectionState> readState() {
     return stored
@@ -446,14 +453,16 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Verifies an envelope and, if it passes, records it as pending. Returns false if the source's
-   * {@code verifyOffset} rejects the offset, in which case the envelope is dropped.
+   * Verifies an envelope and, if it passes, records it as pending (accepted, but not yet
+   * committed). Returns false if the source's {@code verifyOffset} rejects the offset, in which
+   * case the envelope is dropped.
    *
    * <p>The source is not asked to verify a {@code MergeableOffset}, which holds the offsets of
    * partitions. The verification of Kafka's source is meant to reject partitions that have moved to
    * another instance, but it also rejects offsets of partitions that are still assigned to this
-   * instance, so those records would be lost. If a partition really has moved to another instance,
-   * the store lets only one of the two instances commit a record.
+   * instance, so those records would be lost. If a partition really has moved to another instance
+   * and records must not be processed twice, the store lets only one of the two instances commit a
+   * record (see {@link KnownOffsets}).
    */
   @SuppressWarnings("unchecked") // The source extracted the offset, so its type is O.
   private boolean isVerified(ReceivedEnvelope<E> received) {
@@ -636,8 +645,9 @@ final class ProjectionRun<O, E> {
 
   /**
    * Returns a stage that completes when the run may commit. No row or offset may change earlier,
-   * because the store may still reject the feeds that the source reads, and {@link DroppedEntries}
-   * may be advancing the stored offset. Callbacks on the stage run on the run's executor.
+   * because the store may still reject the feeds that the source reads (see {@link
+   * RecordedSources}), and {@link DroppedEntries} may be advancing the stored offset. Callbacks on
+   * the stage run on the run's executor.
    */
   CompletionStage<?> sourcesRecorded() {
     return backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));

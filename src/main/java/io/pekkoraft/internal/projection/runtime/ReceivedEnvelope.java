@@ -11,14 +11,14 @@ import org.apache.pekko.projection.ProjectionContext;
  * the run needs to commit or skip it.
  *
  * <p>An event adapter can split one stored event into several envelopes, called parts. Some parts
- * have no offset from which a query could resume exactly after them, and share their offset with
- * another envelope.
+ * have no offset from which a query could resume exactly after them. Such a part shares its offset
+ * with another part, or with the preceding event.
  *
  * @param ordinal the number of envelopes that the run received before this one
  * @param isPlaceToResume false if a source that restarts from this envelope's offset would deliver
  *     the envelope again
- * @param partOf the offset of the whole event, if this envelope is a part whose own offset may
- *     equal the offset of another event
+ * @param partOf the offset of the whole event, if this envelope is a part without an offset of its
+ *     own. It identifies the event, which the shared offset cannot do
  * @param bytes the approximate size of the envelope, or 0 if it does not come from this event store
  * @param entry the stored event or durable state from which the envelope was created, if it is
  *     known

@@ -62,9 +62,9 @@ final class RecordedSources {
   }
 
   /**
-   * Writes all added feeds to the store in one request. With one request per feed, the first
-   * request would list only one feed, and would look to the store as if the source had stopped
-   * reading the other feeds.
+   * Writes all added feeds to the store in one request. Each request replaces the stored list,
+   * which may still be that of the previous run. With one request per feed, the first request would
+   * therefore look to the store as if the source had stopped reading the other feeds.
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();

@@ -96,8 +96,10 @@ final class RunSkips {
 
   /**
    * Records that all the given envelopes are skipped, because they cannot be committed separately.
-   * The envelopes may belong to two events, so one record is added for each distinct offset
-   * reference.
+   * They are normally the parts into which an event adapter has split one event. They can also
+   * include the next event, for example if the source has filtered out the last part, which would
+   * have completed the first event. One record is therefore added for each distinct {@link
+   * ReceivedEnvelope#reference}, the text that identifies an event in the list.
    */
   void addEach(List<? extends ReceivedEnvelope<?>> envelopes, SkipRecord skip) {
     var references = new HashSet<String>();
@@ -112,8 +114,8 @@ final class RunSkips {
   }
 
   /**
-   * Records that the instance starts after the given offset, and so does not process the earlier
-   * events. The caller must then store the offset.
+   * Adds a record which states that the instance starts after the given offset, and so does not
+   * process the earlier events. The caller must then store the offset.
    */
   void addMove(Object offset) {
     var text = OffsetInspector.textOf(offset, /* showsData= */ true);
@@ -166,7 +168,7 @@ final class RunSkips {
     }
     // The application may have converted the offsets to a type of its own, which cannot be compared
     // with the offset of an unreadable entry. In that case store the skip with the next commit,
-    // which is never too late.
+    // which may be too early, but is never later than the commit that passes the entry.
     var reached =
         offsets.stream()
             .mapToLong(it -> it instanceof Sequence number ? number.value() : Long.MAX_VALUE)

@@ -48,8 +48,9 @@ final class RunStarts {
 
   /**
    * Returns the start of each feed of a query, and stores a start for each feed that has none yet.
-   * The feeds are recorded in the store first, because only from then on does the removal of an
-   * entity wait until the projection has processed the entity's events.
+   * For a build that starts from scratch, a new start is the store's current offset. The feeds are
+   * recorded in the store first (see {@link RecordedSources}), because only from then on does the
+   * store retain the events of a deleted entity until the projection has processed them.
    */
   CompletionStage<Map<Feed, Long>> of(List<Feed> query) {
     CompletionStage<?> fixed = CompletableFuture.completedStage(query);

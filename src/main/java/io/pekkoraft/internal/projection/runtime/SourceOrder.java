@@ -135,9 +135,9 @@ final class SourceOrder {
   // Methods that the queries inside the source call
 
   /**
-   * Records that the source has opened a query. The position of a current (not live) query is not
-   * tracked if a query has already delivered an element, because such a query is only a lookup for
-   * that element.
+   * Records that the source has opened a query. A current (not live) query is not tracked in {@link
+   * #queryPositions} if another query has already delivered an element. Such a query is assumed to
+   * look up data for that element, rather than to be merged into the source.
    */
   synchronized void opens(FeedQuery query) {
     if (query.isLive() || !hasQueryDelivered) {
@@ -204,8 +204,9 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // Allow an equal offset if no event can be lost. In particular, a query of this store marks
-    // those parts of a split event that it would deliver again after a restart.
+    // Allow an equal offset if no event can be lost. In particular, isPlaceToResume is false for a
+    // part of an event that an event adapter has split if a restart from this offset would deliver
+    // that part again.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
       return;
     }

@@ -109,15 +109,19 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   /**
-   * Delegates to the run's skips, because the commit of an offset that passes a skipped entry must
-   * also store the record of the skip.
+   * Lets the run's {@link RunSkips} decide about an entry that cannot be deserialized. The run must
+   * know about such a skip, because the commit of an offset that passes the entry must also add the
+   * entry to the stored list of skipped events.
    */
   @Override
   public boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
     return run.skips.skipsUnreadable(entry, failure, isListed);
   }
 
-  /** Does nothing, because the run's own stream has already recorded the query. */
+  /**
+   * Does nothing, because the run's own stream has opened the same query, and has already recorded
+   * in the store what the query reads.
+   */
   @Override
   public void opens(FeedQuery query) {}
 

@@ -147,8 +147,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
 
     @Override
     public Attributes sourceAttributes() {
-      // Do not delay envelopes in these tests. With ManualTime, a delay would last until the
-      // application's test advances the time.
+      // Do not delay envelopes under Pekko Projection's test kit (isStepwise), or in a test that
+      // uses Pekko's ManualTime. With ManualTime, a delay would last until the test advances the
+      // time.
       if (isStepwise || SystemClock.of(run.system).isManual()) {
         return Attributes.none();
       }
@@ -283,8 +284,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
 
     /**
      * Starts a backfill, which adds the existing rows to new indexes, if the stored state requires
-     * one. A backfill rewrites the keys of all indexes, so it must not start before {@link #start}
-     * has checked the existing indexes.
+     * one. The backfill must not start before {@link #start} has checked that the index functions
+     * still compute the stored index keys. A backfill rewrites the keys of all indexes, and would
+     * thus hide a function that has changed.
      */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {

@@ -9,14 +9,16 @@ import java.util.stream.Stream;
  * The stored information about the gaps of one build of a projection (its offsets and rows since
  * its creation or a rebuild). A build has a <em>gap</em> if events were deleted and then swept,
  * that is, physically removed, before the build had read them. {@code GapDetector} detects gaps and
- * updates this record.
+ * updates this record. An entity is <em>removed</em> if it is deleted as a whole, for example by an
+ * operator.
  *
  * @param acceptedTo the offset up to which the application or an operator has accepted that events
  *     are missing, or 0 if no gap has been accepted
  * @param isMissed true if the build has missed events whose loss nobody has accepted
  * @param consentTo the offset up to which an operator has agreed in advance to missing events,
  *     although no event was known to be missing, or 0 if there is no such consent. The value is not
- *     exported, so after an import the operator has to consent again
+ *     written to an export file of the event store, so after an import the operator has to consent
+ *     again
  * @param starts for each tag or entity type, the offset up to which the removal of an entity does
  *     not count as a gap. See {@link SourceStarts}
  * @param rejections the instances that could not start because of a gap, if the projection fills a

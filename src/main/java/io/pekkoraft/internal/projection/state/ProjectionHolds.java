@@ -34,8 +34,9 @@ public final class ProjectionHolds {
         holds.add(new Hold(name, position.feed(), position.processedTo()));
       }
     }
-    // Retain all deleted events of the sources that the rebuild has not started to read, because
-    // the store learns the sources of a new build only as its instances start.
+    // During a rebuild, which processes all events again, also retain all deleted events of the
+    // tags and slices that the rebuild has not started to read. The rebuild has no positions for
+    // them yet, because the store learns what it reads only as its instances start.
     RebuildRules.unreadParts(projection).forEach(feed -> holds.add(new Hold(name, feed, 0)));
   }
 }

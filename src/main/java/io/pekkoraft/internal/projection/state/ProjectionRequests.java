@@ -98,7 +98,8 @@ public final class ProjectionRequests {
    *     recorded sources are kept
    * @param tables the tables that the view declares. Only their names and key types are used
    * @param checkedTo the offset of the instance when its run started. If the run adds an entity
-   *     type to its sources, it has checked that it needs no event of that type up to this offset
+   *     type to its sources, it has checked that it needs no event of that type up to this offset.
+   *     The store then rejects the request if the instance's stored offset has advanced further
    */
   public record Register(
       String name,
@@ -144,8 +145,9 @@ public final class ProjectionRequests {
 
   /**
    * Requests the slices of an instance's recorded sources again. An instance sends this request
-   * during a {@link SliceHandover}, either to take over slices or to show that it is still alive.
-   * The request does nothing if the build has been discarded.
+   * during a {@link SliceHandover}, either to take over slices from another instance, or to keep
+   * its own slices by showing that it is still alive. The request does nothing if the build has
+   * been discarded.
    */
   public record ClaimSlices(String name, long buildNumber, String key) implements Write<Done> {
     @Override
@@ -160,9 +162,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Retires an instance of the served build at an operator's request, so that deleted events are no
-   * longer retained for the instance. The request does nothing during a rebuild. The result is true
-   * if the instance is retired afterwards.
+   * Retires an instance of the served build, at the request of an operator whose application no
+   * longer starts the instance. The store then stops retaining deleted events until that instance
+   * has processed them. The request does nothing during a rebuild. The result is true if the
+   * instance is retired afterwards.
    *
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs
@@ -230,11 +233,13 @@ public final class ProjectionRequests {
     }
 
     /**
-     * Returns the instance offsets that this commit advances, or empty if the commit may affect
-     * waiting readers in another way, so that the store must check all of them again. That is the
-     * case for an operator's commit, which may also change how far slices count as processed, and
-     * for the first two commits of an instance, which may reveal that its source is not this store
-     * (see {@link WaitGoal#hasForeignSource}).
+     * Returns the instance offsets that this commit advances. Among the waiting {@link AwaitView}
+     * requests, the store then checks only those again that wait for these offsets.
+     *
+     * <p>The result is empty if the commit may affect these requests in another way, so that the
+     * store must check all of them again. That is the case for an operator's commit, which may also
+     * change how far slices count as processed, and for the first two commits of an instance, which
+     * may reveal that its source is not this store (see {@link WaitGoal#hasForeignSource}).
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -400,8 +405,9 @@ public final class ProjectionRequests {
      */
     NEWER_ROW,
     /**
-     * The projection was paused, rebuilt or dropped, the build is frozen for a rebuild, or the
-     * instance was retired or now has other slices.
+     * The projection was paused, rebuilt or dropped, the build is {@linkplain
+     * ChangeRebuild.Step#FREEZE frozen} for a rebuild, or the instance was {@linkplain
+     * RetireInstance retired} or now has other slices.
      */
     INTERRUPTED
   }
@@ -472,10 +478,11 @@ public final class ProjectionRequests {
    * @param buildNumber the build that the rebuild fills, or {@link Header#nextBuildNumber} to start
    *     a rebuild, which replaces any rebuild in progress. With any other number, the request does
    *     nothing
-   * @param thaws the value of {@link ProjectionState.Rebuild#thaws} that the caller has read. If
-   *     the stored value differs, {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. The
-   *     served build processes further events after a thaw, so an earlier check no longer proves
-   *     that the rebuild has caught up
+   * @param thaws the number of {@link Step#THAW} steps of this rebuild so far ({@link
+   *     ProjectionState.Rebuild#thaws}), as the caller has read it. If the stored value differs,
+   *     {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. The served build processes
+   *     further events after a thaw, so the caller's earlier check no longer proves that the
+   *     rebuild has caught up
    */
   public record ChangeRebuild(String name, long buildNumber, Step step, int thaws)
       implements Write<Header> {
@@ -487,8 +494,8 @@ public final class ProjectionRequests {
     public enum Step {
       BEGIN,
       /**
-       * Freezes the served build, so that it commits no further envelopes. A rebuild may also start
-       * with this step.
+       * Freezes the served build, so that it commits no further envelopes and the rebuild can catch
+       * up with it. A rebuild may also start with this step.
        */
       FREEZE,
       /**
@@ -545,8 +552,8 @@ public final class ProjectionRequests {
    * Reads the state of a projection.
    *
    * @param key the key of one instance, or empty to read all instances and offsets. With a key, the
-   *     result contains only that instance, its offset and the offsets of partitions, which all
-   *     instances share
+   *     result contains only that instance, its offset and, for a source with partitions such as
+   *     Kafka, the offsets of the partitions, which all instances share
    */
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
       implements Read<ProjectionState> {
@@ -667,8 +674,9 @@ public final class ProjectionRequests {
   /**
    * Records that a build is missing events. See {@link ProjectionGap}.
    *
-   * @param buildNumber the affected build. A forced rebuild passes the number of the build that it
-   *     is about to start. The request does nothing if the build has been discarded
+   * @param buildNumber the affected build. If an operator forces a rebuild although events have
+   *     been deleted, this is the number of the build that is about to start. The request does
+   *     nothing if the build has been discarded
    * @param isAccepted true if the application or an operator accepts that the events removed so far
    *     are missing, false to mark the build as having missed events
    */
@@ -681,12 +689,13 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores the start of a tag or entity type, which is the offset up to which the build ignores
-   * removed entities (see {@link SourceStarts}). The request does nothing if that source already
-   * has a start, or if the build has been discarded.
+   * Stores the start of a tag or entity type. The build ignores the entities that were deleted as a
+   * whole up to that offset (see {@link SourceStarts}). The request does nothing if that source
+   * already has a start, or if the build has been discarded.
    *
-   * @param basedOn the value of {@link SourceStarts#firstOfOtherTags} that the caller has read. The
-   *     request also does nothing if that value has changed
+   * @param basedOn the lowest start among the build's other tags ({@link
+   *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request also does nothing
+   *     if that value has changed
    */
   public record FixStart(String name, long inBuild, ProjectionGap.Start start, long basedOn)
       implements Write<Done> {
@@ -698,8 +707,8 @@ public final class ProjectionRequests {
 
   /**
    * Records that an instance of a view could not start because of a gap, so that reads of the view
-   * fail instead of returning partial results. The request does nothing if the feed has meanwhile
-   * been recorded as a source.
+   * fail instead of returning partial results. The request does nothing if that instance, or
+   * another instance that reads the same events, has meanwhile registered its sources.
    */
   public record RecordRejection(String name, long inBuild, ProjectionGap.Rejection rejection)
       implements Write<Done> {
@@ -718,7 +727,8 @@ public final class ProjectionRequests {
     public enum Step {
       /**
        * Records the consent. This step is used when an operator forces a rebuild and no gap is
-       * known, because the store may not know all sources of the rebuild yet.
+       * known. A gap may still be found later, because the store learns the sources of the rebuild
+       * only as its instances start.
        */
       GIVE,
       /**
@@ -758,9 +768,11 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads rows from the leader for a handler whose local replica is behind. The leader does not
-   * confirm its leadership with a quorum, so the rows may be outdated, like rows from a follower.
-   * The result is empty if the leader's data does not contain the last commit of the handler's run.
+   * Reads rows from the leader for a projection's handler, which normally reads from the replica on
+   * its own node, when that replica is behind. The leader does not confirm its leadership with a
+   * quorum, so the rows may be outdated, like rows from a follower. That is safe, because the
+   * handler's commit validates its reads. The result is empty if the leader's data does not contain
+   * the last commit of the handler's run.
    *
    * @param lastCommit any one of the offsets that the run stored with its latest transaction
    */
@@ -849,7 +861,8 @@ public final class ProjectionRequests {
 
   /**
    * Describes the state of the view from which a page was read. A reader uses it to detect that the
-   * view was cleared between two pages, or that a large commit was applied between them.
+   * view was {@linkplain Clear cleared} between two pages, or that a commit that needed several
+   * Raft commands was applied between them.
    *
    * @param clearedIn the view's {@link Header#clearedIn}
    * @param largeChange the view's {@link ViewState.LargeChange#number}

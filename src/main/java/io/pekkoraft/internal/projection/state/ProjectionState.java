@@ -14,16 +14,19 @@ import java.util.stream.Stream;
  *
  * <p>The offsets and rows of a projection belong to a <em>build</em>, which starts when the
  * projection is created or rebuilt. Readers see the <em>served</em> build. The rebuild of a view
- * fills a second build next to the served build, and the readers switch to it when it has caught
- * up. An object of this class describes one build, and refers to the second build through {@code
- * rebuilding}.
+ * fills a second build next to the served build, and the readers switch to the second build when it
+ * has caught up. An object of this class describes one build, and refers to the second build
+ * through {@code rebuilding}.
  *
  * @param view the state of the view, or empty if the projection stores only offsets or has not
  *     started in this build
- * @param skips the summary of the envelopes that the build has skipped
- * @param gap the information about deleted events that the build has missed
+ * @param skips the summary of the envelopes that the build has skipped, that is, passed without
+ *     processing them
+ * @param gap the information about deleted events that were physically removed before the build had
+ *     read them
  * @param formerSources the tags and entity types that the previous build read, if this build became
- *     the served build before any instance had started in it
+ *     the served build before any instance had started in it. They let the store detect that the
+ *     instance for one of these sources has not started again
  * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
  *     if there is no such build
  */
@@ -62,9 +65,10 @@ public record ProjectionState(
    * @param buildNumber the number of the build. It is part of all other stored keys of the
    *     projection, so increasing it discards any number of keys at once
    * @param pause the latest request to pause or resume all instances
-   * @param clearedIn the number of the latest build that was empty when it became the served build.
-   *     A paged query compares this number, so that it can continue across the switch to a rebuild
-   *     but not across a drop
+   * @param clearedIn the number of the latest build that was empty when it became the served build,
+   *     for example because an operator dropped (deleted) the projection. A query that reads a view
+   *     page by page fails if this number changes between two pages. The switch to a filled rebuild
+   *     does not change the number, so the query can continue across that switch
    */
   public record Header(
       long buildNumber, Origin origin, Pause pause, long clearedIn, Rebuild rebuild) {
@@ -81,10 +85,12 @@ public record ProjectionState(
 
     /**
      * Returns the number for the next build. The number of a canceled rebuild is not reused,
-     * because commits of that rebuild may still arrive. The result is odd if this build's number is
-     * even, and vice versa. An instance of a view has one actor for even build numbers and one for
-     * odd build numbers, so during a rebuild each actor works on one of the two builds without
-     * coordination.
+     * because commits of that rebuild may still arrive.
+     *
+     * <p>The result is odd if this build's number is even, and vice versa. Each instance of a
+     * projection with a view runs two actors: one for the builds with even numbers, and one for the
+     * builds with odd numbers. During a rebuild, each of the two builds therefore has its own
+     * actor, and the actors need no coordination.
      */
     public long nextBuildNumber() {
       var unused = Math.max(buildNumber, rebuild.buildNumber()) + 1;
@@ -142,8 +148,9 @@ public record ProjectionState(
    * The state of the latest rebuild of a view.
    *
    * @param buildNumber the number of the build that the rebuild fills
-   * @param thaws the number of times that the served build was frozen for a switch that was then
-   *     abandoned
+   * @param thaws the number of times that this rebuild has returned from {@link Phase#SWITCHING} to
+   *     {@link Phase#FILLING}, because it did not catch up in time. A request to switch includes
+   *     this number, so that the store can ignore a delayed request from an abandoned attempt
    */
   public record Rebuild(long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
@@ -181,7 +188,9 @@ public record ProjectionState(
   /**
    * The latest request to pause or resume a projection or an instance.
    *
-   * @param at the offset of the write that stored the request, or 0 if there has been no request
+   * @param at the position of the write that stored the request, in the order of all writes to the
+   *     event store, or 0 if there has been no request. Of two requests, the later has the higher
+   *     value
    */
   public record Pause(boolean isPaused, long at) {
     public static final Pause NEVER = new Pause(false, 0);
@@ -193,9 +202,11 @@ public record ProjectionState(
    * @param key the key of the instance's {@code ProjectionId}
    * @param sources the tags or slice ranges of this store that the instance reads. Empty if it
    *     reads another source, such as Kafka
-   * @param ownership the slices for which the instance records the progress
-   * @param isGivenUp true if an operator has retired the instance with {@code ctl retire}. The
-   *     instance keeps its sources and its offset, so that it repeats no event if it starts again
+   * @param ownership the slices for which the instance records the progress. The instance has one
+   *     {@link Share} for each such range of slices
+   * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no
+   *     longer runs. The instance keeps its sources and its offset, so that it repeats no event if
+   *     it starts again
    */
   public record Instance(
       String key, Pause pause, List<Feed> sources, SliceOwnership ownership, boolean isGivenUp) {
@@ -237,9 +248,9 @@ public record ProjectionState(
     }
 
     /**
-     * Returns the slice ranges of a query that this instance owns. If the query is not among the
-     * recorded sources, because the source has too many queries to record, the result covers all
-     * slices of the query.
+     * Returns the slice ranges of a query that this instance owns. The store records only a limited
+     * number of an instance's queries in {@link #sources}. For a query that is not recorded there,
+     * the result covers all slices of the query.
      */
     public List<Share> sharesOf(Feed query) {
       return sources.contains(query)
@@ -253,9 +264,10 @@ public record ProjectionState(
     }
 
     /**
-     * Returns true if other instances have taken over all slices of this instance. The instance
-     * stays in the store, so that the revisions of its offset never repeat. This is different from
-     * {@code isGivenUp}, which an operator sets.
+     * Returns true if other instances have taken over all slices of this instance in a {@link
+     * SliceHandover}. Such an instance stays in the store, so that the {@linkplain
+     * StoredOffset#revision revisions} of its offset never repeat. The result does not depend on
+     * {@link #isGivenUp}, which an operator sets with {@code ctl retire}.
      */
     public boolean isRetired() {
       return !sources.isEmpty()
@@ -265,16 +277,17 @@ public record ProjectionState(
   }
 
   /**
-   * The stored offset of an instance or a partition, which records how far its source has been
-   * processed.
+   * The stored offset of an instance, or of one partition of an external source such as a Kafka
+   * topic. The offset records how far the source has been processed.
    *
    * @param key the key of the instance or the partition
    * @param isOfPartition true if this is an entry of a {@code MergeableOffset}. All instances share
    *     such entries, because a Kafka partition can move between instances
    * @param revision a number that increases by one with each commit, and is 0 before the first
    *     commit
-   * @param run the number of the instance's run that committed the offset, 0 if the offset was set
-   *     manually, or {@link SliceHandover#RUN}
+   * @param run the number of the run that committed the offset. A run lasts from a start of the
+   *     instance until its next restart. The value is 0 if the offset was set manually, and {@link
+   *     SliceHandover#RUN} if that class wrote the offset
    * @param value the serialized offset, or empty before the first envelope
    */
   public record StoredOffset(

@@ -25,8 +25,8 @@ public final class RebuildRules {
 
   /**
    * Returns what the rebuild is waiting for, apart from catching up, or empty if nothing else
-   * prevents the switch. The text does not name any tag, because it is also shown to callers
-   * without the admin token.
+   * prevents the switch. The text does not name any tag, because it is also shown to callers of the
+   * admin HTTP API who have not authenticated with the admin token.
    *
    * @param served the state of the served build. A rebuild must be in progress
    */
@@ -58,7 +58,7 @@ public final class RebuildRules {
    * Returns true if the served build can continue to process envelopes during its rebuild. It
    * cannot if its source is not this store, because, for example, two consumers in one Kafka
    * consumer group would divide the records between the two builds. In that case the served build
-   * is frozen for the whole rebuild.
+   * processes no envelopes until the rebuild ends, and readers see its rows as they were.
    */
   public static boolean canRunBesideRebuild(ProjectionState served) {
     return !SourcePositions.of(served).isEmpty() && !hasForeignSource(served);

@@ -14,12 +14,15 @@ import java.util.Optional;
  * data does not require a change to the list.
  *
  * @param instance the key of the projection instance
- * @param offset the offset of the envelope, in the text form that the status shows
+ * @param offset the offset of the envelope, in the text form that operators see in the projection's
+ *     status
  * @param cause the class name of the exception, or an empty string for {@link Reason#MOVED}
  * @param at the time of the skip, in milliseconds since 1970
  * @param event the identity of the event, which stays available after the event is deleted. Empty
- *     if the envelope does not come from this store, if the source had already read further entries
- *     when the envelope arrived, or if version 0.3.0 wrote the record
+ *     if the envelope does not come from this store, or if version 0.3.0 wrote the record. An
+ *     instance identifies an envelope by the entry that the store's query has emitted last, so the
+ *     value is also empty if the query had already emitted a later entry, for example into a buffer
+ *     of the application
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {
@@ -48,13 +51,13 @@ public record SkipRecord(
     STRATEGY,
     OPERATOR,
     /**
-     * The entry could not be deserialized, and the setting {@code skip-unreadable} allowed the
-     * skip.
+     * The stored event or durable state could not be deserialized, and the setting {@code
+     * skip-unreadable} allowed the skip.
      */
     SETTING,
     /**
-     * The instance's offset was set manually or from an initial offset, which may have skipped or
-     * repeated many envelopes.
+     * The instance's offset was set manually, or to the initial offset with which the application
+     * lets a new projection start. Such a move may have skipped or repeated many envelopes.
      */
     MOVED
   }
@@ -65,9 +68,10 @@ public record SkipRecord(
 
   /**
    * Returns true if the skipped event may belong to the given entity. If the record does not
-   * identify the event, the only evidence is the slice that is encoded in the offset. Returns false
-   * for {@link Reason#MOVED}, because a move skips no particular event. {@link UnprocessedEvents}
-   * covers that case.
+   * identify the event, the only evidence is the slice that is encoded in the offset (see {@link
+   * Offsets}). Returns false for {@link Reason#MOVED}, because a move skips no particular event.
+   * Callers must therefore also ask {@link UnprocessedEvents}, which reports that an offset was
+   * moved.
    *
    * @param persistenceId the persistence id of the entity, including its namespace prefix
    */

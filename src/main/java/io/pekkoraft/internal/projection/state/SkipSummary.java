@@ -31,7 +31,8 @@ public record SkipSummary(
   private static final int MAX_LISTED_BYTES = 256 << 10;
 
   /**
-   * Returns true if some skips are missing from the list. The projection then counts as incomplete.
+   * Returns true if some skips are missing from the list. It is then unknown which entities the
+   * skips affect, so the status reports the projection as incomplete.
    */
   public boolean hasUnlisted() {
     return count > listed;

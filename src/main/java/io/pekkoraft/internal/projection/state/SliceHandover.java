@@ -78,9 +78,10 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns the state in which an instance is marked as given up, that is, retired by an operator.
-   * If the instance is in fact running, the new revision of its offset interrupts its run, and its
-   * next run removes the mark.
+   * Returns the state in which an instance is marked as given up, which means that an operator has
+   * declared with {@code ctl retire} that the instance no longer runs. The instance's offset
+   * receives a new revision. If the instance is in fact running, the store therefore rejects its
+   * next commit, and the instance removes the mark when it restarts.
    */
   public static ProjectionState giveUp(ProjectionState state, Instance instance) {
     return new SliceHandover(state, instance, instance.sources(), 0)
@@ -159,9 +160,10 @@ public final class SliceHandover {
       shares.addAll(current.within(sources));
       shares.addAll(current.without(sources));
     }
-    // Slices that never had an owner start at the instance's offset only if the instance has not
-    // read their entity type, as when the offset is a new instance's initial offset. Otherwise the
-    // offset shows no progress for these slices, so they start at 0.
+    // Choose the start of the slices that never had an owner. If the instance has not read their
+    // entity type before, they start at the instance's offset, for example at the initial offset
+    // that the application has given a new instance. Otherwise, the instance reached its offset by
+    // reading only other slices of that type, so the new slices start at 0.
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }
@@ -177,8 +179,8 @@ public final class SliceHandover {
     var isSilent =
         ownership.askedAt() != 0 && Math.abs(now - ownership.askedAt()) >= PATIENCE_MILLIS;
 
-    // Read the owner's offset now, so that an offset that is not a Sequence is rejected before the
-    // instance waits for an answer.
+    // Read the owner's offset already now. If that offset is not a Sequence, offsetOf throws, so
+    // the handover fails immediately instead of after the wait for the owner's answer.
     var processedTo = isWanted ? offsetOf(other) : 0;
 
     var kept = new ArrayList<Share>();

@@ -10,10 +10,12 @@ import java.util.List;
  * only through a {@link SliceHandover}.
  *
  * @param shares the owned slice ranges. Each range is either entirely within the instance's sources
- *     or entirely outside them. A range outside the sources was read by the instance in an earlier
- *     release of the application, and is kept for the next owner
- * @param changedAt the revision that the last handover assigned to the instance's offset, or 0 if
- *     there has been no handover
+ *     or entirely outside them. The instance has read a range outside its sources in an earlier
+ *     release of the application. It keeps that range so that the next owner knows how far the
+ *     range is processed
+ * @param changedAt the revision that the last handover assigned to the instance's stored offset, or
+ *     0 if there has been no handover. The revision is a counter that increases with each write of
+ *     that offset
  * @param askedAt the time at which another instance asked for some of the slices, in milliseconds
  *     since 1970, or 0 if no such request is unanswered
  */

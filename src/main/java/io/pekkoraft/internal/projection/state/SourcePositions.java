@@ -42,10 +42,11 @@ public final class SourcePositions {
   private SourcePositions() {}
 
   /**
-   * Returns the positions of one build. If the build reads some slices of an entity type, the
-   * remaining slices of that type also have positions, without an instance. So do the sources of
-   * the previous build that this build has not started to read. Apart from those, the result is
-   * empty until an instance has run a query of this store.
+   * Returns the positions of one build. The result also has positions without an instance in two
+   * cases: for the unread slices of an entity type of which the build reads some slices, and for
+   * the {@linkplain ProjectionState#formerSources sources of the previous build} that this build
+   * has not started to read. Apart from the second case, the result is empty until an instance has
+   * run a query of this store.
    */
   public static List<Position> of(ProjectionState state) {
     var positions = new ArrayList<Position>();
@@ -65,9 +66,9 @@ public final class SourcePositions {
       }
     }
     Feed.without(types, owned).forEach(feed -> positions.add(uncovered(feed, 0)));
-    // Keep a position for the slices of an instance that an operator has retired, as long as the
-    // projection reads other slices of the same entity type. The positions of retired instances are
-    // dropped only when no other instance reads their entity type.
+    // Keep a position for the slices of an instance that an operator has retired with `ctl retire`,
+    // as long as the projection reads other slices of the same entity type. The position has no
+    // instance, which shows that nobody processes these slices.
     var givenUp = ofGivenUp(state);
     givenUp.stream()
         .filter(it -> types.contains(it.feed().inAllSlices()))
@@ -81,8 +82,9 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns the positions at which the instances that an operator has retired stopped. Deleted
-   * events are not retained for these positions, and a view does not contain the events after them.
+   * Returns the last positions of the retired instances. An operator retires an instance with
+   * {@code ctl retire} to declare that it no longer runs. The store does not retain deleted events
+   * for a retired instance, and the projection has not processed the events after these positions.
    */
   public static List<Position> ofGivenUp(ProjectionState state) {
     return state.instances().stream()

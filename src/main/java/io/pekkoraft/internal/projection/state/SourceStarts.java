@@ -44,22 +44,23 @@ public final class SourceStarts {
   private SourceStarts() {}
 
   /**
-   * Returns true if a build starts from scratch, which means that no results of a predecessor
-   * remain in effect. Only such a build may ignore removed entities.
+   * Returns true if a build starts from scratch, which means that no results of an earlier build or
+   * of another projection remain in effect. Only such a build may ignore removed entities.
    *
-   * <p>A projection with an initial offset continues the work of another projection, and the
-   * rebuild of a projection without a view cannot undo its earlier side effects. In both cases,
-   * some events of a removed entity may already have been processed, so the remaining events are
-   * needed too.
+   * <p>A projection to which the application has given an initial offset continues the work of
+   * another projection, and the rebuild of a projection without a view cannot undo its earlier side
+   * effects. In both cases, some events of a removed entity may already have been processed, so the
+   * remaining events are needed too.
    */
   public static boolean isFromScratch(Origin origin, boolean hasView, boolean hasInitialOffset) {
     return origin == Origin.REBUILT ? hasView : !hasInitialOffset;
   }
 
   /**
-   * Returns the start of the tag or entity type to which the feed (the entries that one query
-   * reads, such as a slice range) belongs. If no start is stored, the result is {@link #PENDING} if
-   * the build has not read from that source yet, and {@link #BEGINNING} otherwise.
+   * Returns the start of the tag or entity type to which a feed belongs. A feed consists of the
+   * entries that one query reads, such as the events of a slice range. If no start is stored, the
+   * result is {@link #PENDING} for a source from which the build has not read yet, and {@link
+   * #BEGINNING} for any other source.
    */
   public static long of(ProjectionState state, Feed feed) {
     return state.gap().startOf(feed).orElseGet(() -> isUnread(state, feed) ? PENDING : BEGINNING);

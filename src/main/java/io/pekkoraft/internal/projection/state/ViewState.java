@@ -18,9 +18,12 @@ import java.util.stream.Stream;
  * a <em>run</em> is the execution of a projection instance from one start to the next restart.
  *
  * @param tables all tables that any release has declared in this build, sorted by name
- * @param lastWriter the number of the run that changed rows last, or 0 if an operator did
- * @param newest the release with the highest version of the view that has started since the last
- *     rollback
+ * @param lastWriter the number of the run that changed rows last, or 0 if an operator did. Nobody
+ *     else has changed a row since that run's last commit, so the store can omit most of the
+ *     validation of the run's next reads
+ * @param newest of the releases that have started, the release that declares the highest version of
+ *     the view. An operator resets this value with {@code ctl roll-back}, so that an older release
+ *     may overwrite the rows of a newer release
  */
 public record ViewState(
     List<Table> tables,

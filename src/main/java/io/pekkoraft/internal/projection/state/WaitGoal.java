@@ -55,8 +55,9 @@ public sealed interface WaitGoal {
   }
 
   /**
-   * Returns true if the feed is known to have an entry at {@link #upTo}, so that the store does not
-   * need to search the feed.
+   * Returns true if the feed is known to have an entry at {@link #upTo}. A lower position in that
+   * feed is then certain to be behind the goal, so the store does not need to search the feed for
+   * unprocessed entries.
    */
   default boolean endsIn(Feed feed) {
     return false;
@@ -70,8 +71,9 @@ public sealed interface WaitGoal {
 
   /**
    * Returns true if the view reads a source other than this store, so that no goal can be reached.
-   * A single commit without a recorded source is no evidence of that, because an initial offset is
-   * stored before the source is opened.
+   * Such a view has stored offsets, but no positions. An offset that was written only once is not
+   * sufficient evidence, because an instance stores the application's initial offset before it
+   * opens its source, and so before the store learns its feeds.
    */
   static boolean hasForeignSource(ProjectionState state) {
     return SourcePositions.of(state).isEmpty()
@@ -167,9 +169,9 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns true if all of the view's sources that may contain the event are tags. If such an
-     * event has been physically removed, its tags are unknown, and the instance for its tag may
-     * never have started.
+     * Returns true if all of the view's sources that may contain the event are tags. In that case,
+     * a wait for a physically removed event cannot be decided: the event's tags are unknown, and
+     * the instance that would read its tag may never have started.
      */
     public boolean isReadOnlyByTags(ProjectionState state) {
       return SourcePositions.sourcesOf(state).stream()
@@ -178,8 +180,9 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns the positions at which an instance that an operator has retired stopped before the
-     * event, and whose feed no other instance reads.
+     * Returns the positions of the retired instances that stopped before the event, except those
+     * whose feed another instance reads. An operator retires an instance with {@code ctl retire} to
+     * declare that it no longer runs, so these positions will not advance.
      */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()

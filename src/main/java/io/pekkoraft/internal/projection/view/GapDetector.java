@@ -59,13 +59,13 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Checks that an instance may start to read a feed, before the store records the feed as a
-   * source. The check passes if the projection has already started to read the feed, or if the
-   * application or an operator accepts the missing events.
+   * source. The check passes if the instance would miss no events, if the projection has already
+   * started to read the feed, or if the application or an operator accepts the missing events.
    *
-   * @param begunIn the stored state in which the instance's run started
+   * @param begunIn the stored state at the time when the instance last started or restarted
    * @return a stage that fails with an {@link IllegalStateException} if events that the instance
-   *     needs have been swept, or if the instance adds a source whose earlier events its offset has
-   *     already passed
+   *     needs have been swept. All feeds of an instance share one offset, so the stage also fails
+   *     if the instance adds a feed that has events before that offset
    */
   public CompletionStage<Done> admit(
       ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
@@ -103,8 +103,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   /**
    * Returns a stage that fails with the reason why the instance must not start. For a view (a read
    * model in the event store), the rejection is stored first, so that reads of the view fail
-   * instead of returning partial results. It is not stored if the instance has already read another
-   * source, because its rows then merely stop being updated, and may still be read.
+   * instead of returning partial results. The rejection is not stored if the instance has already
+   * read another source. The existing rows then merely stop being updated, and may still be read.
    */
   private CompletionStage<Done> reject(
       ProjectionState state, String key, Feed feed, String objection) {
@@ -118,8 +118,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns the start of a recorded source (see {@link SourceStarts}), and stores a start first if
-   * no instance has done so.
+   * Returns the <em>start</em> of a tag or entity type that the store has recorded as a source, and
+   * stores a start first if no instance has done so. The start is the offset up to which the build
+   * ignores removed entities (see {@link SourceStarts}).
    *
    * @param end supplies the current last offset of the store. Every write up to that offset must be
    *     committed
@@ -129,8 +130,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
     return read(/* mayBeStale= */ false)
         .thenCompose(
             state -> {
-              // If the build has been discarded, any start will do, because the store rejects the
-              // run's commits.
+              // If the build no longer exists, for example because the projection was dropped, any
+              // start will do, because the store rejects all commits to that build.
               long start =
                   state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
               if (start != SourceStarts.PENDING) {
@@ -224,8 +225,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
     }
     var neededAfter = Math.max(start.getAsLong(), acceptedTo);
     var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
-    // Use the highest offset, because slices that the instance has taken over may be processed
-    // further than its own offset.
+    // Find the highest offset that the instance has passed. Slices that it has taken over from
+    // another instance (see SliceHandover) may be processed further than its own offset.
     var passedTo =
         isAdded
             ? instance.readShares().stream()
@@ -255,7 +256,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Returns true if an instance has started to read the position's feed. This includes slices that
-   * an instance owns but no longer reads, even if it processed none of their events.
+   * an instance has read in an earlier deployment, and that no other instance has taken over yet
+   * (see {@link SliceHandover}), even if none of their events were processed.
    */
   private static boolean hasBegun(ProjectionState state, Position position) {
     return position.instance().isPresent()
@@ -318,8 +320,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Records a gap that an instance's query has encountered. Nothing is recorded if the gap is
-   * already accepted, or if it concerns only events that a former owner of the slices has
-   * processed. If an operator's consent covers the gap, it is recorded as accepted.
+   * already accepted, or if it concerns only events that another instance had processed before this
+   * instance took its slices over. If an operator's {@link #consent} covers the gap, the gap is
+   * recorded as accepted.
    *
    * @param key the key of the instance
    * @param start the offset after which the query started. It is used if the stored offset is not a
@@ -357,9 +360,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Returns true if the build has missed events, or will miss events when it continues. Feeds that
-   * no instance has started to read are ignored, because such an instance is rejected instead,
-   * unless it accepts the gap. This method serves the status, and uses reads that may be stale so
-   * that the status does not wait for a quorum.
+   * no instance has started to read are ignored, because {@link #admit} checks such a feed when an
+   * instance starts to read it. This method serves the status that operators see, and uses reads
+   * that may be stale so that the status does not wait for a quorum.
    */
   public CompletionStage<Boolean> hasMissed(ProjectionState state) {
     return isBehindSweep(
@@ -382,9 +385,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * Returns true if the build is marked as having missed events, or if an event that it still needs
    * has been swept.
    *
-   * <p>The projection may advance during this check, and so allow the sweep of events after the
-   * offsets in {@code before}. The state is therefore read again after a swept event has been
-   * found, and the event counts only if the new offsets have still not reached it.
+   * <p>The projection may advance during this check. The store may then sweep events after the
+   * offsets in {@code before} without causing a gap, because those events have been processed. The
+   * state is therefore read again after a swept event has been found, and the event counts as
+   * missed only if the new offsets have still not reached it.
    *
    * @param offsetOf returns the offset to check for a position, or empty if the position is to be
    *     ignored

@@ -60,8 +60,9 @@ public final class HandlerCall {
   private volatile @Nullable Thread caller;
 
   /**
-   * The failure of a request to the store during this call, or null. It fails the transaction even
-   * if the handler catches the resulting error, and does not count as a failure of the handler.
+   * The failure of a request to the store during this call, or null. Such a failure fails the
+   * transaction even if the handler catches the resulting error. It is not reported as a failure of
+   * the handler, so the projection's recovery strategy cannot skip the envelope because of it.
    */
   private @Nullable Throwable storeFailure;
 
@@ -176,9 +177,9 @@ public final class HandlerCall {
 
   /**
    * Returns the value of a row that a query has found, including uncommitted changes. For an
-   * unchanged row, the value comes from the query. The validation of the query's range at commit
-   * time covers only the revision that the query has read, so this method must not use another
-   * revision of the row that a lookup by key may have loaded.
+   * unchanged row, the value comes from the query, even if a lookup by key has loaded another
+   * revision of the row. At commit time, the store checks that the query's result is still current,
+   * and that check covers only the revision that the query has read.
    */
   Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();
@@ -198,8 +199,8 @@ public final class HandlerCall {
       if (stored.isComplete() || found.size() == limit) {
         return Optional.of(found).filter(it -> leftOut.isEmpty());
       }
-      // Request at least twice as many stored rows as are loaded, because uncommitted changes may
-      // hide any number of them.
+      // Ask for at least twice as many stored rows as are loaded now, because uncommitted changes
+      // may have deleted or moved any number of the stored rows.
       long has = stored.matches.size();
       missed.add(
           stored, (int) Math.min(Integer.MAX_VALUE, has + Math.max(has, limit - found.size())));

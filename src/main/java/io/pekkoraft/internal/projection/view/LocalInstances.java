@@ -85,8 +85,9 @@ public final class LocalInstances implements Extension {
   }
 
   /**
-   * Returns a name for an actor of a projection instance. The name is unique on this node, and is
-   * the same when a simulation is replayed.
+   * Returns a name for an actor of a projection instance. The name is unique on this node. It
+   * contains a counter rather than a random part, so that a deterministic simulation test produces
+   * the same names in each run.
    */
   public String newActorName(String prefix) {
     return prefix + "-" + numbers.incrementAndGet();

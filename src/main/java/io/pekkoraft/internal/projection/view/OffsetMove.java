@@ -53,8 +53,9 @@ public record OffsetMove(
 
   /**
    * Checks that an operator may set the offset: the instance must read from this store and be
-   * paused, and for a view the move must be forced. A move through {@code ProjectionManagement}
-   * does not use this check, because Pekko stops the instance itself.
+   * paused, and for a view the move must be forced. The pause ensures that the instance does not
+   * commit during the move. A move through {@code ProjectionManagement} does not use this check,
+   * because Pekko stops the instance itself.
    *
    * @param force true if the operator accepts that the view becomes incomplete
    * @throws IllegalStateException if the move is not allowed

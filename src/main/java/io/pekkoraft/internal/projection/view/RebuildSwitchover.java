@@ -54,8 +54,9 @@ public record RebuildSwitchover(
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   /**
-   * The maximum number of pauses within which the rebuild must catch up before the served build is
-   * frozen. A rebuild that needs longer is still too far behind.
+   * The maximum number of pauses (calls of {@link #pause}) for which an attempt waits for the
+   * rebuild to catch up before the freeze. If the rebuild needs longer, it is still too far behind,
+   * and the attempt ends without freezing the served build.
    */
   private static final int PAUSES_BEFORE_FREEZE = 10;
 
@@ -112,8 +113,9 @@ public record RebuildSwitchover(
   }
 
   /**
-   * Switches to the rebuild if it catches up in time, and otherwise thaws the served build if that
-   * build can run during the rebuild.
+   * Switches to the rebuild if the rebuild catches up in time. Otherwise, this method thaws the
+   * served build, unless that build must stay frozen for the whole rebuild (see {@link
+   * RebuildRules#canRunBesideRebuild}).
    *
    * @param frozen a state that was read during the freeze, so the served build contains no event
    *     that was written after this read
@@ -165,8 +167,9 @@ public record RebuildSwitchover(
     if (!isReady(state)) {
       return completedStage(false);
     }
-    // Also check for deleted events that were physically removed. They do not appear in the
-    // backlog, and the rebuild may not have recorded yet that it has missed them.
+    // Also check whether deleted events were physically removed before the rebuild had read them.
+    // Such events do not appear in the backlog, and the rebuild's stored state may not show their
+    // loss yet.
     var gaps = new GapDetector(stored, buildNumber);
     return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
         .thenCompose(

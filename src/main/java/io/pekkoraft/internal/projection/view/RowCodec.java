@@ -215,16 +215,17 @@ final class RowCodec<R> {
    * size.
    *
    * @param mayFail decides, by the id of an index, what happens if the keys of the index cannot be
-   *     computed or are too large. If it returns true, the row receives the index's failure key,
-   *     and otherwise the exception is thrown
+   *     computed or are too large. If it returns true, the row receives the index's {@linkplain
+   *     RowKeys#failureKeyOf failure key}, which marks the index as failed. Otherwise, the
+   *     exception is thrown
    */
   private List<Bytes> keysOfAllIndexes(
       String key,
       int maxBytes,
       Predicate<String> mayFail,
       Function<ViewIndex<R, ?>, List<Bytes>> keysOf) {
-    // Process the indexes that are in use first, so that a new index cannot use up their share of
-    // the size limit.
+    // Process the indexes that already answer queries first. All indexes of a row share one size
+    // limit, and exceeding it should fail a new index rather than an index on which readers rely.
     var indexes = new ArrayList<ViewIndex<R, ?>>(table.indexes());
     if (indexFailures.anyMayFail()) {
       indexes.sort(Comparator.comparing(index -> indexFailures.mayFail(idOf(index))));
@@ -290,7 +291,8 @@ final class RowCodec<R> {
       throw noValidValue(index, key, e);
     }
     for (var indexKey : keys) {
-      // Exclude the terminators of the id and the value.
+      // Measure only the value. An index key also contains the id of the index, and one terminator
+      // byte after the id and one after the value.
       var bytes = indexKey.size() - id.length() - 2;
       requireFit(
           key, "an indexed value", bytes, MAX_KEY_BYTES, " Index only its beginning, or a hash.");
@@ -326,8 +328,11 @@ final class RowCodec<R> {
   }
 
   /**
-   * Throws an {@link IllegalStateException} if, for any of the given complete indexes, the
-   * application now computes different index keys for the row than those that are stored.
+   * Throws an {@link IllegalStateException} if the application now computes different index keys
+   * for a row than those that are stored.
+   *
+   * @param completeIndexes the ids of the indexes to check, which must be indexes that already have
+   *     entries for all rows
    */
   void requireSameIndexKeys(RowChange stored, List<String> completeIndexes) {
     R row;

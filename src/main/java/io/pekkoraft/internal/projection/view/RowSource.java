@@ -37,8 +37,9 @@ final class RowSource {
    * Creates the row source for one attempt of a transaction.
    *
    * @param run the current run of the projection instance, which lasts until the instance restarts
-   * @param lastCommit one of the offsets that the run stored with its latest transaction. If empty,
-   *     all reads are linearizable
+   * @param lastCommit one of the offsets that the run stored with its latest transaction. A replica
+   *     that contains this offset has applied that transaction. If the value is empty, all reads
+   *     are linearizable
    */
   RowSource(InstanceRun run, Optional<StoredOffset> lastCommit) {
     this.run = run;

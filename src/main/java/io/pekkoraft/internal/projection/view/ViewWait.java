@@ -148,8 +148,9 @@ final class ViewWait {
                 result.completeExceptionally(new Overloaded(tooMany.getMessage() + advice()));
               } else if (FeedReader.isOutage(cause)
                   && nanoTime.getAsLong() - sentAt >= hold.toNanos()) {
-                // Retry, because a new leader restarts the hold time, so a request can time out
-                // even though the event store is available.
+                // Retry the request. After a leader change, the new leader holds the request for
+                // the full hold time again, so the request can time out even though the event store
+                // is available.
                 obstacle = Optional.of(cause.getMessage());
                 askLeader(goal, entries);
               } else {
@@ -171,10 +172,12 @@ final class ViewWait {
   }
 
   /**
-   * Continues a wait that the leader could not decide. The leader has found no part of the
-   * projection's source in which the view is behind, but it cannot inspect other event groups. This
-   * method checks those groups for unprocessed events, and then either waits again or calls {@link
-   * #finish}.
+   * Continues a wait that the leader could not decide. The leader has found no unprocessed event,
+   * but it can inspect only its own event group. This method checks the other groups for
+   * unprocessed events, and then either waits again or calls {@link #finish}.
+   *
+   * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
+   *     or an earlier event of the same entity
    */
   private CompletionStage<?> decide(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     requireReachable(goal, state);
@@ -216,8 +219,9 @@ final class ViewWait {
 
   /**
    * Completes the wait after the projection's offsets have passed the goal. The offsets do not
-   * prove that the events were processed, so the wait fails if the projection may have skipped or
-   * missed a relevant event.
+   * prove that the events were processed, so the wait fails if a relevant event may have been
+   * skipped (passed without processing it), or swept (physically removed) before the projection
+   * read it.
    */
   private CompletionStage<Void> finish(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     if (state.skips().isMoved() || state.skips().hasUnlisted()) {

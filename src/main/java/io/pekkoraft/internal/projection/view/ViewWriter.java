@@ -94,8 +94,9 @@ public final class ViewWriter {
    * One of the offsets that the latest transaction stored. A replica that has applied this offset
    * may serve the reads of the next transaction without a quorum (see {@link RowSource}).
    *
-   * <p>Empty while reads must be linearizable, which is the case before the first commit of the
-   * run, and after a retry until a transaction commits on its first attempt.
+   * <p>The value is empty while reads must be linearizable. That is the case before the first
+   * commit of the run, and from the retry of a transaction until a later transaction commits on its
+   * first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
@@ -241,9 +242,11 @@ public final class ViewWriter {
    * <p>Only the first attempt may read rows without a quorum, for example from the local replica.
    * The result of such an attempt is accepted only if it is a successful commit. Any other result,
    * such as an exception from the handler, may have been caused by outdated or corrupt rows, so the
-   * transaction is repeated with linearizable reads. The leader's validation of the reads would not
-   * be sufficient: it compares revisions rather than values, and a transaction can be rejected as
-   * too large before it is validated.
+   * transaction is repeated with linearizable reads.
+   *
+   * <p>The leader validates the reads of each transaction, but that would not detect all such rows.
+   * The leader compares only the revision numbers of rows, so it does not notice a corrupt value,
+   * and it can reject a transaction as too large before it validates the reads.
    */
   private final class Attempts {
     final List<? extends Step> steps;
@@ -375,9 +378,10 @@ public final class ViewWriter {
   }
 
   /**
-   * Returns true if {@link #backfillSome} has work to do for the indexes that this run declares. If
-   * all of these indexes are complete and another run has declared a different set, the result is
-   * false, so that this run does not remove the other run's indexes.
+   * Returns true if {@link #backfillSome} has work to do for the indexes that this run declares.
+   * During a rolling deployment, a run on another node may have stored a different set of indexes
+   * in {@code view}. The result is then false if all of this run's indexes are complete, because a
+   * backfill would replace that set, and so remove the other run's indexes.
    */
   public boolean needsBackfill(ViewState view) {
     return !view.indexes().complete().containsAll(codec.indexIds)
@@ -388,7 +392,8 @@ public final class ViewWriter {
   /**
    * Performs one step of the backfill: computes and stores the index entries for the next page of
    * existing rows. This method may run concurrently with the writer's transactions. If another run
-   * has declared different indexes, this method only declares this run's indexes again.
+   * has stored a different set of indexes in the view's state, this method computes no entries. It
+   * only stores this run's set again, which restarts the backfill.
    *
    * @return a stage with true if the caller should call this method again, or false if the backfill
    *     has finished or another run has changed the state of the indexes

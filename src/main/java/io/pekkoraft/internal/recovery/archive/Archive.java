@@ -68,7 +68,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /**
    * Finds the newest segment, and returns a planner for restores that is based on that segment's
-   * catalog.
+   * {@link ArchiveCatalog}, the table of contents of the whole archive.
    */
   public RestorePlanner planner() {
     return new RestorePlanner(this, NewestSegment.search(this));
@@ -98,7 +98,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /**
    * Starts an archive generation by creating its marker object. Returns false if another archiver
-   * has already created the marker with that number.
+   * (a node that writes the archive) has already created the marker with that number.
    */
   boolean begin(ArchiveGeneration generation) {
     return store.create(MARKERS + generation.number(), generation.archiverId().getBytes(UTF_8));

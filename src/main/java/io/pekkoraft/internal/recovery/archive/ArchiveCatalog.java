@@ -14,8 +14,9 @@ import java.util.Optional;
 /**
  * The table of contents of the whole archive (the continuous backup) as of one segment, which is an
  * object with the writes of a few seconds. The catalog lists the {@linkplain ArchiveGeneration
- * archive generations}, the base backups, the gaps (places where writes are missing), and the time
- * ranges in which the cluster's clock was trusted.
+ * archive generations} (the periods in which one node, the archiver, wrote the archive), the base
+ * backups (full backups), the gaps (places where writes are missing), and the time ranges in which
+ * the cluster's clock was trusted.
  *
  * <p>A single catalog file would have to be overwritten after every upload, possibly by two
  * archiving nodes at once. Instead, each segment starts with its own catalog, and the catalog of
@@ -24,21 +25,23 @@ import java.util.Optional;
  * are derived from their numbers. For example, if archive generation 3 starts at segment 101, then
  * segment 142 is {@code generation-3/ID/segment-42}.
  *
- * @param format the format version that was active when the segment was written
- * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck};
- *     see {@link SegmentId}
+ * @param format the version of the library's storage formats that was active when the segment was
+ *     written
+ * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck},
+ *     which verifies that the archive belongs to this cluster; see {@link SegmentId}
  * @param end the number of this catalog's segment, the offset up to which writes are archived, and
  *     the latest trusted time
  * @param positions for each event group (a Raft group of the event store), the last batch of writes
  *     that is completely archived
- * @param bytes the total compressed size of all segments so far, including expired segments
+ * @param bytes the total compressed size of all segments so far, including the segments that have
+ *     expired because they were older than the retention period
  * @param elapsedMillis the clock that is used for retention and schedules. It is the sum of the
  *     {@link ElapsedTime} that all archivers have measured, and does not advance while no node is
  *     running
  * @param generations the archive generations that have segments and have not expired, oldest first.
  *     The list is empty only before the first segment
  * @param times the time ranges in which the timestamps of writes are reliable enough for a restore
- * @param inventory the base backups, the gaps, and the state of the background tasks
+ * @param inventory the base backups, the gaps, and the state of the {@link BackgroundTasks}
  */
 record ArchiveCatalog(
     int format,
@@ -76,7 +79,8 @@ record ArchiveCatalog(
 
   /**
    * Computes a cluster ID from the IDs of the event groups. Group IDs identify a cluster because
-   * they are random and change with every restore or recovery.
+   * they are random, and change whenever a group is restored from a backup or recovered after the
+   * loss of its quorum.
    */
   static long clusterIdOf(List<BatchPosition> positions) {
     return positions.stream().mapToLong(BatchPosition::group).sum();

@@ -59,7 +59,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
 
   /**
    * Returns how long the next expiry is overdue according to the wall clock, for a warning in the
-   * status. Returns zero if the expiry is not overdue by more than an hour.
+   * archive's status. An expiry can be overdue because ages are measured in {@link ElapsedTime},
+   * which stands still while no node is running. Returns zero if the expiry is not overdue by more
+   * than an hour.
    */
   static Duration delay(ArchiveCatalog catalog, ArchiveSettings settings, Instant now) {
     return catalog.inventory().bases().stream()
@@ -137,9 +139,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
    * elapsed, one segment or one backup per step.
    *
    * <p>Within a generation, objects are deleted from the highest number to the lowest, so that the
-   * remaining objects can still be found by number after an interruption. The generations' marker
-   * objects are kept, because the search for the newest generation relies on markers that are
-   * numbered consecutively from 1.
+   * remaining objects can still be found by number after an interruption. The marker object whose
+   * creation started each {@link ArchiveGeneration} is kept, because the search for the newest
+   * generation relies on markers that are numbered consecutively from 1.
    */
   private final class Deletion implements BackgroundJob {
     private final ArchiveGeneration own;
@@ -171,8 +173,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
       archiver.requireWriting(own);
       if (!actions.isEmpty()) {
         actions.poll().run();
-        // Abort if this generation's marker is missing. The archive's file system may then be
-        // unmounted, in which case deletions would appear to succeed but delete nothing.
+        // Abort if the marker of the generation that this node is writing is missing. The archive's
+        // file system may then be unmounted, in which case deletions would appear to succeed but
+        // delete nothing.
       } else if (!archive.has(own)) {
         throw new CancellationException("The archive has vanished.");
       } else if (number < below) {

@@ -22,8 +22,8 @@ final class ArchiveHealth {
   /**
    * The current readings of the node's clocks.
    *
-   * @param now the cluster time (the wall-clock time that a majority of the nodes confirms), with
-   *     clock jumps removed
+   * @param now the wall-clock time that a majority of the nodes confirms. After a sudden jump of
+   *     the clocks, this time follows only with a delay
    * @param uptime the time since the node started
    */
   record Times(Instant now, Duration uptime) {}

@@ -129,8 +129,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * An actor system setup for a node in the simulator. It supplies the object store, replacements
-   * for the records that a real node keeps on its disk, and a small segment size.
+   * An actor system setup for a node in a simulation test. It supplies the object store, a small
+   * segment size, and replacements for the two records that a real node keeps on its disk: its
+   * {@link LastSeenSegment} and its {@link DurableWriteGate.Mark}.
    */
   static final class Simulated extends Setup {
     private final ObjectStore store;
@@ -153,8 +154,8 @@ public final class ArchiveNode {
   /**
    * The result of {@link #archiveAll}.
    *
-   * @param catalog the catalog of a segment up to which the archive contains all of the requested
-   *     writes
+   * @param catalog the catalog (the archive's table of contents, which is part of each segment) of
+   *     a segment up to which the archive contains all of the requested writes
    * @param machines the folder of the newest set of machine group snapshots, or empty if there are
    *     no machine groups
    */
@@ -364,16 +365,18 @@ public final class ArchiveNode {
     }
   }
 
-  // Closing the cluster, erasure notes, and the last upload before a shutdown.
+  // Closing the cluster for writes, notifying a standby of an erasure, and the last upload before a
+  // shutdown.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;
   }
 
   /**
-   * Writes a note to the archive that the nodes have just erased deleted data from their files. A
-   * standby (a copy of the data that follows the archive) reads the note and then erases its own
-   * files too. The future fails if the cluster is not allowed to write to the archive location.
+   * Writes a note to the archive that the nodes have just physically removed deleted data from
+   * their files ({@code ctl erase}). A standby (a copy of the data that follows the archive) reads
+   * the note, and then removes that data from its own files too. The future fails if the {@link
+   * OwnershipCheck} has forbidden the cluster to write to the archive location.
    */
   public CompletableFuture<Void> noteErasure() {
     if (archiver.isRefused()) {
@@ -502,8 +505,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * Sends the override repeatedly until the archive accepts writes or the deadline passes. The
-   * override is repeated because another node may become the archiver in the meantime.
+   * Sends the operator's override to the nodes repeatedly, until this node sees that the archive
+   * has advanced or the deadline passes. The override is repeated because another node may become
+   * the archiver in the meantime.
    */
   private CompletionStage<ArchiveStatus> overrideUntil(long deadline) {
     if (!archiver.isRefused()) {

@@ -49,9 +49,10 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
    * Passes the changes up to {@code offset} to {@code receiver}, once for each group that has such
    * changes.
    *
-   * @param withParts if true, a batch that extends beyond {@code offset} contributes its writes up
-   *     to that offset. The last offset of those writes is recorded as the group's last offset, as
-   *     it would be for a whole batch. The whole batch may still be applied later
+   * @param withParts determines what happens to a batch that has writes on both sides of {@code
+   *     offset}. If false, the batch is left out. If true, its writes up to {@code offset} are
+   *     included, followed by a change that stores the last offset of those writes as the group's
+   *     highest offset, as a whole batch would do. The whole batch may still be applied later
    */
   void applyThrough(long offset, boolean withParts, BiConsumer<Integer, Mutations> receiver) {
     for (var group = 0; group < perGroup.size(); group++) {

@@ -27,8 +27,9 @@ public record ArchiveSettings(
    * The maximum disk space, in bytes, in which a node keeps writes that have not been archived yet,
    * for example while the archive is unreachable. This is enough for 17 minutes at 1 MiB/s. The
    * space is divided equally among the node's replicas. A replica that exceeds its share drops its
-   * unarchived writes. If no other replica has those writes, the archive records a gap and
-   * continues with a new base backup (a full backup).
+   * copies of the unarchived writes, although the writes stay in its database. If no other replica
+   * has such copies, the archive records a gap (a period that cannot be restored) and continues
+   * with a new base backup (a full backup).
    */
   public static final long MAX_BACKLOG_BYTES = 1 << 30;
 

@@ -29,9 +29,10 @@ import java.util.function.Predicate;
  */
 public final class ArchiveTail implements RestoreSource {
   /**
-   * The maximum number of quick checks for the next segment between two full searches of the
-   * archive. Only a full search finds the segments that follow a lost segment, or detects that the
-   * location has been emptied.
+   * The maximum number of quick checks between two full searches of the archive. A quick check asks
+   * only whether the object with the next segment number exists, whereas a full search is a {@link
+   * NewestSegment#search}. Only a full search finds the segments that follow a lost segment, or
+   * detects that the location has been emptied.
    */
   private static final int LOOKS_PER_SEARCH = 30;
 
@@ -188,8 +189,9 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns a token that changes whenever the snapshots of the {@link #newest} state may have
-   * changed. Computing the token does not download any object.
+   * Returns a token that changes whenever the {@link #newest} state may have different snapshots of
+   * the application's state machines (see {@link ArchivedMachines}). Computing the token does not
+   * download any object.
    */
   public String snapshotsVersion() {
     var generation = catalog().generation();
@@ -240,10 +242,13 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns the {@link #newest} state, but throws unless that state includes everything that a
-   * closed cluster (a cluster that no longer accepts writes) has acknowledged. Unlike {@link
-   * #newest}, this method does not fall back to an older state machine snapshot if the final
-   * snapshot is damaged.
+   * Returns the {@link #newest} state, but throws unless that state includes everything that the
+   * cluster acknowledged before {@code ctl close} closed it for writes. Unlike {@link #newest},
+   * this method does not fall back to an older snapshot of a state machine if the snapshot that
+   * {@code stop} names is damaged.
+   *
+   * @param stop the last segment with acknowledged writes, and the last state machine snapshots, as
+   *     the cluster declared them when it was closed
    */
   public ArchivedState after(FinalSegment stop) {
     var plan = toNewest();
@@ -272,8 +277,9 @@ public final class ArchiveTail implements RestoreSource {
             new ArchivePosition(plan.end().segment(), offset, plan.time().toEpochMilli()),
             stored.catalog().generation(),
             stored.catalog().format(),
-            // Use the later position of each group, because a base backup may be ahead of the
-            // segment by batches that contain no write with an offset.
+            // Use the later position of each group. A batch that contains only the event store's
+            // own bookkeeping has no offset, so a base backup can contain more batches than the
+            // segment has up to the same offset.
             ArchiveCut.laterOf(stored.segment().positionsAt(offset), plan.positions()));
     return new ArchivedState(cut, SavedSnapshots.of(machines, plan.base()));
   }

@@ -72,8 +72,9 @@ interface ArchivedCluster {
   CompletableFuture<Long> watermark(long atLeast);
 
   /**
-   * Reads the {@link Fence} of each group with a linearizable read. A fence contains the number of
-   * the group's last batch and the running hash over its batches.
+   * Reads the {@link Fence} of each group with a linearizable read. The fence is the part of the
+   * group's replicated state that contains the number of its last batch and the running hash over
+   * its batches.
    */
   CompletableFuture<List<Fence>> fences();
 

@@ -101,8 +101,9 @@ record ArchivedMachines(Archive archive) {
   }
 
   /**
-   * Offers the sets that match {@code suits} to {@code saved}, newest first, until every group has
-   * a snapshot. Returns true if that point was reached.
+   * Offers the sets that match {@code suits} to {@code saved}, newest first. From each set, {@code
+   * saved} takes the intact snapshots of the groups for which it has no snapshot yet. Returns true
+   * as soon as every group has a snapshot, or false if the sets run out first.
    */
   private boolean offer(
       List<ArchiveGeneration> generations, Predicate<StoredSet> suits, SavedMachines saved) {
@@ -156,8 +157,9 @@ record ArchivedMachines(Archive archive) {
   void verify(ArchiveGeneration generation) {
     var referenced = new HashSet<String>();
     for (var folder : foldersOf(generation)) {
-      // Also verify a set that a later set refers to. Such a set was complete, so a missing
-      // checksum file indicates damage rather than an unfinished upload.
+      // The checksum file is written last, so a set without that file is normally unfinished. But a
+      // set to which a later set refers was complete, so verify it anyway, and report its missing
+      // checksum file as damage.
       if (referenced.contains(folder) || archive.has(folder + BackupDirectory.CHECKSUMS)) {
         var set = new BackupDirectory(archive.store(), folder);
         set.verifyFiles(size -> {});

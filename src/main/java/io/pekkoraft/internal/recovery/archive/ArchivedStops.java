@@ -77,7 +77,8 @@ public record ArchivedStops(Archive archive) {
    *     on, or empty if there was no such stop
    * @param segment the number of the last archive segment that the takeover includes
    * @param reopenings the number of times that {@code ctl open --force} had been run, or empty if
-   *     that number could not be read
+   *     that number could not be read. That command reopens the former cluster despite a promotion,
+   *     so a later increase of the number invalidates the takeover
    */
   public record Takeover(
       String promotion, Optional<Long> stop, long segment, Optional<Long> reopenings) {}
@@ -126,9 +127,11 @@ public record ArchivedStops(Archive archive) {
     createPromotion(id);
     var claim = claimOf(standby).filter(Claim::isOwn);
     var hasWon = isStillTheEnd(end);
-    // The final segment must be checked before the ".shared" object. A command that shares this
-    // promotion uses the opposite order: it creates that object first, and then checks the final
-    // segment. So if the object is missing here, that command will fail its check too.
+    // Revoke the failed promotion unless a second command relies on it. Two commands can promote
+    // the same standby concurrently. The second command then finds the first command's promotion,
+    // creates the ".shared" object, and only afterwards checks the final segment. This code uses
+    // the opposite order, and has already found the final segment invalid. So if the ".shared"
+    // object is missing here, the second command will fail its check too.
     if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }
@@ -169,8 +172,8 @@ public record ArchivedStops(Archive archive) {
       if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
-        // While the promotion is recorded, no node opens, even if a late `ctl open` has marked the
-        // stop as resumed.
+        // While the promotion is recorded, no node of the former cluster accepts writes again, even
+        // if a `ctl open` that lost the race with the promotion has marked the stop as resumed.
         return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
@@ -313,8 +316,9 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Returns true if the given stop or any later stop has been resumed. Later stops count because a
-   * node that was down may have missed a later stop, which an operator has since resumed.
+   * Returns true if the given stop or any later stop has been resumed. Later stops count because
+   * {@code ctl open} resumes only the newest stop, and a node that was down may still be closed by
+   * an earlier stop.
    */
   private boolean hasResumedSince(long stop) {
     return LongStream.iterate(stop, number -> archive.has(FOLDER + number), number -> number + 1)

@@ -115,8 +115,10 @@ final class Archiver implements BackgroundJob {
   private final UploadPlanner uploads;
 
   /**
-   * Measures the time by which base backups age. Only one node may add a given period to the
-   * catalog, because counting a period twice would make backups expire early.
+   * Measures the time that this node adds to {@link ArchiveCatalog#elapsedMillis} with each
+   * segment. The ages of base backups are computed from that value. Every node measures, but only
+   * one node may add a given period to the catalog, because counting a period twice would make
+   * backups expire early.
    */
   private final ElapsedTime elapsed;
 
@@ -429,7 +431,8 @@ final class Archiver implements BackgroundJob {
   private Next tryBeginGeneration(OwnershipCheck.Evidence found) {
     begun = ownershipCheck.tryBeginGeneration(found, isOverridden(), isUrgent);
     if (begun.isEmpty()) {
-      elapsed.take(); // Discard the elapsed time, because another archiver may have counted it.
+      // Discard the measured time, because another archiver may have added it to the catalog.
+      elapsed.take();
       return endRound();
     }
     // Search for the newest segment again, because the previous archiver could still confirm
@@ -445,7 +448,8 @@ final class Archiver implements BackgroundJob {
     ownGeneration = Optional.of(own);
     status = status.withArchiverId(own.generation.archiverId());
     if (!status.confirmed().equals(Optional.of(own.catalog))) {
-      elapsed.take(); // Discard the elapsed time, because another archiver may have counted it.
+      // Discard the measured time, because another archiver may have added it to the catalog.
+      elapsed.take();
     }
     return appendSegment(own);
   }
@@ -553,9 +557,9 @@ final class Archiver implements BackgroundJob {
 
   /**
    * Confirms a segment. This is step 5 of a round, which the other nodes also perform. The
-   * segment's ID is recorded on disk before the backlog is trimmed. Without that record, a
-   * restarted node could mistake a lost archive for a new archive, although the backlog is already
-   * gone.
+   * segment's ID is recorded on disk before the segment's batches are deleted from the backlog.
+   * Otherwise, a node that restarts in between and finds the location empty would take it for a new
+   * archive, and would not report that the archived writes are lost.
    */
   private void confirm(ArchiveCatalog catalog) {
     lastSeen.advanceTo(catalog.segmentId());
@@ -578,7 +582,8 @@ final class Archiver implements BackgroundJob {
     if (written.filter(this::needsConfirmation).isPresent()) {
       var object = written.get().object();
       confirm(archive.catalogIfIntact(object).orElseThrow(() -> notVisibleHere(object)));
-      elapsed.take(); // Discard the elapsed time, because the archiver has counted it.
+      // Discard the measured time, because the archiver has added it to the catalog.
+      elapsed.take();
     }
     var failed = all.stream().flatMap(it -> it.problem().stream()).findFirst();
     if (failed.isPresent()) {

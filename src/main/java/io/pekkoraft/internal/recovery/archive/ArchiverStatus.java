@@ -17,13 +17,15 @@ import java.util.Optional;
  * @param confirmedNanos the monotonic time at which this node last confirmed a new segment, or at
  *     which the node started
  * @param isWriting true if this node uploaded the last confirmed segment and its {@link
- *     ArchiveGeneration} has not ended since
+ *     ArchiveGeneration} (a period in which one node writes the archive) has not ended since
  * @param archiverId the ID of the last archive generation that this process has started. The ID is
- *     kept after the generation has ended, as proof that this cluster wrote the generation
+ *     kept after the generation has ended, so that the {@link OwnershipCheck} can tell that this
+ *     cluster, and not a clone of it, wrote the generation
  * @param problem the reason why this node's last attempt to write failed. Empty after a success,
  *     and on a node that is not the archiver (the one node that uploads segments)
- * @param refusal the reason why the cluster must not write to the location. It is kept until the
- *     next segment is confirmed, even if the leader changes in the meantime
+ * @param refusal the reason why the cluster must not write to the location, for example because the
+ *     location belongs to another cluster. It is kept until the next segment is confirmed, even if
+ *     another node becomes the archiver in the meantime
  * @param lastDrill the newest result of a restore drill (a test restore). It is kept if the
  *     location is lost, so that the alert for a failed drill stays active
  */

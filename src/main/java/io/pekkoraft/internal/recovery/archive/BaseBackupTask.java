@@ -30,9 +30,11 @@ import java.util.function.Function;
  */
 final class BaseBackupTask implements BackgroundTasks.Task {
   /**
-   * The divisor that determines whether the current archive generation is young enough to hold a
-   * new base backup. If the generation is older than {@link ArchiveSettings#minBaseInterval}
-   * divided by this number, which is one hour by default, a new generation is started first.
+   * The divisor that determines whether the current {@link ArchiveGeneration} is young enough to
+   * hold a new base backup. An archive generation is a folder with the segments and base backups of
+   * one period, and expires as a whole. If the generation is older than {@link
+   * ArchiveSettings#minBaseInterval} divided by this number, which is one hour by default, a new
+   * generation is started first.
    */
   private static final int YOUNG_GENERATION = 24;
 
@@ -163,8 +165,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   private boolean isOutdated(BaseBackup base, ArchiveCatalog catalog) {
     var now = clock.read();
-    // Use the greater of the ages by elapsed time and by the wall clock, because taking a base
-    // backup too early does no harm.
+    // Measure the age both by the catalog's elapsed time, which stands still while no node is
+    // running, and by the wall clock, which may be wrong. Use the greater age, because taking a
+    // base backup too early does no harm.
     var ageMillis =
         Math.max(
             catalog.elapsedMillis() - base.elapsedMillis(),

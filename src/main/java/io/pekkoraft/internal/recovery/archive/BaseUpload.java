@@ -154,7 +154,8 @@ final class BaseUpload implements BackgroundJob {
 
   /**
    * Finishes the upload and starts the verification. The cut is closed before the verification,
-   * because an open cut prevents the nodes from deleting obsolete database files.
+   * because an open cut keeps database checkpoints on the nodes, which prevent the deletion of
+   * obsolete database files.
    */
   private Next beginReadBack() {
     upload.orElseThrow().finish();
@@ -208,8 +209,9 @@ final class BaseUpload implements BackgroundJob {
   }
 
   /**
-   * Deletes the files of an incomplete backup. The manifest is kept, so that {@link ArchiveExpiry}
-   * can later find the folder and delete whatever remains.
+   * Deletes the files of an incomplete backup. The manifest, which lists the backup's files, is
+   * kept. {@link ArchiveExpiry} finds the folders of base backups by their manifests, and can
+   * therefore delete whatever remains later.
    */
   private void discard() {
     try {

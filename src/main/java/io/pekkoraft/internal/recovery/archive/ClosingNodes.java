@@ -78,8 +78,10 @@ interface ClosingNodes {
   CompletableFuture<Optional<Archived>> archiveAll(List<Report> nodes);
 
   /**
-   * Asks each node to check the archive immediately and to open or close for writes accordingly.
-   * Returns the resulting reports, as {@link #survey} does.
+   * Tells each node that a {@link StopAttempt} has ended, or that an operator has reopened the
+   * cluster. Each node immediately reads from the archive whether it must stay closed (see {@link
+   * DurableWriteGate#check}), and opens or closes for writes accordingly. Returns the resulting
+   * reports, as {@link #survey} does.
    */
   CompletableFuture<List<Report>> announceEnd();
 

@@ -23,8 +23,9 @@ final class DrillReportTask implements BackgroundTasks.Task {
   private final Archiver archiver;
 
   /**
-   * The archive generation for which {@link #copied} is valid. The number must be determined again
-   * in a new generation, because the archive location may have been emptied in between.
+   * The {@link ArchiveGeneration} (a period in which one node writes the archive) for which {@link
+   * #copied} is valid. The number must be determined again in a new generation, because the archive
+   * location may have been emptied in between.
    */
   private Optional<ArchiveGeneration> generation = Optional.empty();
 

@@ -34,8 +34,8 @@ final class ElapsedTime {
   }
 
   /**
-   * Counts the time since the previous tick, up to the limit. The archiver must call this method in
-   * each round.
+   * Counts the time since the previous tick, but at most {@code archive.interval} plus 2 minutes.
+   * The archiver must call this method in each round.
    */
   void tick() {
     var now = nanoTime.getAsLong();

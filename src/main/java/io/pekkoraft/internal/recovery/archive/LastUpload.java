@@ -23,8 +23,8 @@ final class LastUpload implements BackgroundJob {
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
 
   /**
-   * The last batch that each replica on this node had applied when the job ran its first step.
-   * Empty before that step.
+   * The last batch of writes that each event store replica on this node had applied when the job
+   * ran its first step. Empty before that step.
    */
   private Optional<List<BatchPosition>> applied = Optional.empty();
 
@@ -76,8 +76,8 @@ final class LastUpload implements BackgroundJob {
   /**
    * Returns true if a restore to the end of the given catalog (the archive's table of contents)
    * would contain all writes in {@link #applied}. Batches that contain only the event store's own
-   * bookkeeping may be missing from the archive, because the upload rounds themselves cause such
-   * batches.
+   * bookkeeping need not be archived. An upload round can itself cause such a batch, so waiting for
+   * all of them might never end.
    */
   private boolean hasAllWrites(Optional<ArchiveCatalog> end) {
     return end.filter(catalog -> catalog.currentChain().isPresent())

@@ -88,9 +88,9 @@ final class MachineSetUploader {
   }
 
   /**
-   * Throws if the marker object of the archive generation is missing. This detects a missing mount,
-   * in which case uploads still succeed, but write their files to the disk underneath the mount
-   * point.
+   * Throws if the marker object, whose creation started the archive generation, is missing. This
+   * detects a missing mount, in which case uploads still succeed, but write their files to the disk
+   * underneath the mount point.
    */
   private void requireMounted(ArchiveGeneration generation) {
     if (!archive.has(generation)) {

@@ -62,8 +62,8 @@ final class MachineSnapshotTask implements BackgroundJob {
   private final IntConsumer throttle;
 
   /**
-   * The archive generation that this node was writing during the last run; empty if this node was
-   * not the archiver then.
+   * The archive generation (a period in which one node is the archiver) that this node was writing
+   * during the last run; empty if this node was not the archiver then.
    */
   private Optional<ArchiveGeneration> generation = Optional.empty();
 

@@ -49,8 +49,10 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   private final LongSupplier nanoTime;
 
   /**
-   * The size that each segment had when it was last checked, by archive generation and position
-   * within that generation. The size is 0 for a segment that has not been seen yet.
+   * The size that each segment had when it was last checked. The key is the {@link
+   * ArchiveGeneration}, which is the folder that contains the segment, and the array index is the
+   * segment's position within that generation. The size is 0 for a segment that has not been seen
+   * yet.
    */
   private final Map<ArchiveGeneration, int[]> sizes = new HashMap<>();
 

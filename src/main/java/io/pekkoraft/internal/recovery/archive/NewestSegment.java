@@ -68,9 +68,10 @@ record NewestSegment(
       return marked;
     }
     // There is a folder for an archive generation that has no marker, so search that folder too,
-    // because the marker may have been lost. The folder may also come from an upload that arrived
-    // late, after an earlier archive at this location was emptied. In that case its segments have
-    // older ids, and the first result is used.
+    // because the marker may have been lost. Alternatively, the location may have been emptied, and
+    // a delayed upload of the earlier archive may have created the folder afterwards. If the
+    // folder's newest segment precedes the result of the first search in the order of SegmentId,
+    // use the first result.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }

@@ -80,9 +80,10 @@ public final class OperatorNotes {
   }
 
   /**
-   * Writes a first note if the archive has no note of this kind yet. The first note stands for all
-   * earlier erasures that were not recorded, such as those of version 0.3.0. An archive without any
-   * note therefore does not prove that nothing was erased.
+   * Writes a first note if the archive has no note of this kind yet. The archiver calls this method
+   * for erasures, because an earlier {@code ctl erase} may have left no note, for example in
+   * version 0.3.0. The first note makes readers assume that data was erased up to now. An archive
+   * without any note does not prove that nothing was erased.
    */
   void addIfNone() {
     if (count() == 0) {

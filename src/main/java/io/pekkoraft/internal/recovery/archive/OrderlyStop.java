@@ -65,9 +65,10 @@ public final class OrderlyStop {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
 
   /**
-   * How long a node waits for its cluster singletons to stop before it takes part in the last
-   * upload anyway. The limit is needed because a Pekko singleton may wait for the removal of
-   * another member, which in turn waits for this node.
+   * How long a node that shuts down waits for its cluster singletons, which may still write, to
+   * stop. After this time, the node takes part in the last upload anyway. The limit is needed
+   * because a Pekko singleton may wait for the removal of another member, while that member waits
+   * for this node in its own {@link ShutdownUpload}.
    */
   private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(2);
 
@@ -106,8 +107,8 @@ public final class OrderlyStop {
    * Creates the instance, and starts the job that periodically checks the archive to decide whether
    * this node may accept writes.
    *
-   * @param hasUsedArchive returns true if this node has ever confirmed a segment at the configured
-   *     archive location; see {@link DurableWriteGate#check}
+   * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
+   *     with writes) from the configured archive location; see {@link DurableWriteGate#check}
    * @param archiveAll uploads all acknowledged writes and commands; see {@link
    *     ArchiveNode#archiveAll}
    * @param threads the executor for work that accesses the archive, which may block
@@ -396,9 +397,10 @@ public final class OrderlyStop {
       if (!writers.of(0).isLeading()) {
         return notHere;
       }
-      // Upload only if this node's copy of the placement table, which records the groups and their
-      // nodes, lists all current machine groups, because the archiver would otherwise miss a newly
-      // created group.
+      // Upload only if this node's copy of the placement table lists all current machine groups.
+      // That table records which groups exist and which nodes hold them. The archiver takes
+      // snapshots only of the groups in its own copy, so it would otherwise miss a newly created
+      // group.
       var machines = placement.machines();
       return machines
           .servingNow()

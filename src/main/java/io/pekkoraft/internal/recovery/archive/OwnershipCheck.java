@@ -75,8 +75,9 @@ final class OwnershipCheck {
   private final Supplier<String> newArchiverId;
 
   /**
-   * The newest segment of an unknown archiver, which this node watches to see whether more segments
-   * follow. Cleared when this node starts an archive generation.
+   * The newest segment of an unknown archiver, that is, of an archive generation that no responding
+   * node's current process has started. This node watches whether more segments follow that
+   * segment. The field is cleared when this node starts an archive generation.
    */
   private Optional<SegmentId> watched = Optional.empty();
 
@@ -148,9 +149,10 @@ final class OwnershipCheck {
             .map(SegmentId::object)
             .filter(archive::hasIntactSegment)
             .map(archive::catalog);
-    // Also consider the segment that the nodes have seen, because the search can miss it. On a
-    // server that ignores If-None-Match, a delayed upload of an archive generation's marker can
-    // replace another marker, and hide that generation from the search.
+    // Also consider the segment that the nodes have seen, because the search can miss it. The
+    // search finds the folder of an archive generation through the ID in the generation's marker
+    // object. On a server that ignores If-None-Match, a delayed upload from another node can
+    // overwrite that marker with a different ID, which hides the folder from the search.
     var found =
         Stream.concat(end.catalog().stream(), lastSeenCatalog.stream())
             .max(Comparator.comparing(ArchiveCatalog::segmentId));
@@ -225,8 +227,8 @@ final class OwnershipCheck {
     }
     // The operator has overridden the check. If a clone has written to the archive, continue from
     // the last segment that this cluster has seen, which drops the clone's writes. If that segment
-    // is gone, keep the archive's current contents and record a gap, because they may be the only
-    // remaining backup of earlier times.
+    // is gone, keep the archive's current contents, because they may be the only remaining backup
+    // of earlier times. In that case, record a gap, which is a place that no restore can cross.
     var own =
         foreignHistory.isEmpty()
             ? found
@@ -276,8 +278,9 @@ final class OwnershipCheck {
     if (failure instanceof SegmentBuilder.Diverged) {
       return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
     } else if (failure instanceof SegmentBuilder.MissingBatch) {
-      // The replicas no longer retain the batches that follow the end of the archive, so the hashes
-      // cannot be compared. Fall back on the nodes' records.
+      // Replicas keep copies of their batches of writes only until the batches are archived, and
+      // only up to a size limit. The batches that follow the end of the archive are gone, so the
+      // hashes cannot be compared. Fall back on the nodes' records.
       return CompletableFuture.completedFuture(checkKnown(found, reports));
     }
     return CompletableFuture.failedFuture(failure);

@@ -160,12 +160,13 @@ public final class RestorePlanner {
   }
 
   /**
-   * Returns true if {@code ctl erase} may have removed data that existed at {@code time}.
+   * Returns true if {@code ctl erase}, which physically removes deleted data from the files of the
+   * nodes, may have removed data that existed at {@code time}.
    *
-   * <p>The command writes a note to the archive (see {@link OperatorNotes}), which names the newest
-   * segment. Because the command first waits until the deletions are archived, that segment is
-   * never earlier than the deletions. If the note is missing or corrupt, this method assumes that
-   * data was erased.
+   * <p>The command first waits until the deletions are archived. It then writes a note to the
+   * archive (see {@link OperatorNotes}) with the number of the newest segment. The erased data was
+   * therefore deleted in that segment or earlier, and does not exist at a time in any later
+   * segment. If the note is missing or corrupt, this method assumes that data was erased.
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();
@@ -189,8 +190,8 @@ public final class RestorePlanner {
                     withLastGood(
                         archive.damaged("no complete base backup leads to its newest writes"),
                         end.segment()));
-    // If the clock has jumped, the restore still includes all writes, but reports the last trusted
-    // time as its time.
+    // The end position has the last time at which the clock was trusted (see TrustedTimes). If the
+    // clock has jumped since, the restore still includes all writes, but reports that earlier time.
     return new RollForward(this, chain.base(), end);
   }
 
@@ -279,9 +280,10 @@ public final class RestorePlanner {
           position = new ArchivePosition(end.segment(), write.last(), millis);
         }
       }
-      // Continue with the next segment, because a write whose commit was slow may be stored there.
-      // Once the target time has been reached, however, stop at a missing or corrupt segment
-      // instead of failing the restore.
+      // Continue with the next segment. A write receives its timestamp before it commits, so a slow
+      // write with a timestamp before the target time may be stored there. If this segment already
+      // reaches the target time, however, stop at a missing or corrupt next segment instead of
+      // failing the restore.
       var next = end.segment() + 1;
       if (next > to
           || end.millis() > millis + TrustedTimes.MAX_COMMIT_MILLIS

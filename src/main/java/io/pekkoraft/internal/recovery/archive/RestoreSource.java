@@ -79,8 +79,8 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   long clusterId();
 
   /**
-   * Returns the position at the end of the newest segment. It is possible that this position cannot
-   * be reached from any base backup.
+   * Returns the position at the end of the newest segment. That position cannot be restored if a
+   * segment after the newest base backup is lost.
    */
   ArchiveCut end();
 
@@ -112,8 +112,9 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   /**
    * Reads the segment that follows {@code from} on the way to {@code goal}.
    *
-   * @return empty if the source does not continue from {@code from}, because the source has a gap
-   *     there, the following segments have expired, or the source has a different history
+   * @return empty if the source does not continue from {@code from}. That happens if the following
+   *     writes were never archived, if their segments were deleted after the retention period, or
+   *     if the source's earlier writes differ from those that {@code from} includes
    * @throws BackupException with the reason {@code DAMAGED} if the segment is missing or corrupt
    */
   Optional<ArchiveTail.Step> next(ArchiveCut from, ArchiveCut goal);

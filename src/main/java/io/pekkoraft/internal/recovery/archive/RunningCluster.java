@@ -329,7 +329,8 @@ final class RunningCluster implements ArchivedCluster {
 
   /**
    * Returns true if this node's backlog shows that the batches between the end of the catalog
-   * {@code from} and the positions {@code to} contain no writes. This method blocks.
+   * {@code from} (the archive's table of contents) and the positions {@code to} contain no writes,
+   * but only the event store's own bookkeeping. This method blocks.
    */
   boolean hasNoWrites(ArchiveCatalog from, List<BatchPosition> to) {
     return to.stream()
@@ -388,9 +389,9 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns the position with the highest batch number. When a majority of the replicas has applied
-   * its logs, only this position is known to include all committed batches; see {@link
-   * #hasAppliedItsLog}.
+   * Returns the position with the highest batch number. If a majority of the replicas have
+   * {@linkplain #hasAppliedItsLog applied their whole logs}, this position includes all committed
+   * batches. The other positions may not include them all.
    */
   static BatchPosition newestOf(List<BatchPosition> positions) {
     return Collections.max(positions, Comparator.comparingLong(BatchPosition::batch));

@@ -108,12 +108,13 @@ public final class ScratchRestore {
 
   /**
    * Runs the restore drill on an archive: restores the newest state of each event group, reads all
-   * of its records, and stores the result in the archive. Verifying checksums alone would not show
-   * that RocksDB can open the files, or that an entity still has all of its events.
+   * of its records, and stores the result in the archive as a {@link DrillReport}. Verifying
+   * checksums alone would not show that RocksDB can open the files, or that an entity still has all
+   * of its events.
    *
-   * <p>A failure that does not indicate a problem with the archive, such as a full disk or a
-   * timeout, is thrown without being stored. Such a failure therefore neither blocks the expiry of
-   * old backups nor counts as a drill.
+   * <p>After a failed drill has been stored, {@link ArchiveExpiry} keeps the base backups (full
+   * backups) that precede the tested backup. A failure that does not indicate a problem with the
+   * archive, such as a full disk or a timeout, is therefore thrown without being stored.
    *
    * @return the time that was restored
    * @throws BackupException with the reason {@code DAMAGED} if the drill has failed
@@ -128,7 +129,7 @@ public final class ScratchRestore {
       base = Optional.empty();
       failure = Optional.of(withoutBase(archive));
     } else {
-      // This throws for an empty location, so that no report is stored there.
+      // catalog() throws if the location contains no archive, so that no report is stored there.
       var end = planner.catalog().end();
       base = planner.newestOf(it -> it.last().equals(end)).map(BackupChain::base);
       failure = Archive.damageOf(() -> restoreAll(planner));

@@ -128,9 +128,10 @@ final class SegmentBuilder {
   }
 
   /**
-   * Returns true if the archive is known to contain all committed batches. Even a batch that
-   * completes no write has to be archived, because it may contain parts of an abandoned write, and
-   * is removed from the backlogs only after it has been archived.
+   * Returns true if the archive is known to contain all committed batches. A batch need not
+   * complete any write, for example if it contains only a part of a large write that was later
+   * abandoned. Even such a batch has to be archived, because the replicas remove a batch from their
+   * backlogs only after it has been archived.
    */
   boolean isIdle() {
     return cursors.stream()
@@ -141,8 +142,9 @@ final class SegmentBuilder {
    * Builds the segment with the writes up to the offset {@code target}. The segment may end
    * earlier; see {@link #isPartial}.
    *
-   * @param fences the fence of each group, which identifies the group's last batch. The fences must
-   *     have been read after all writes up to {@code target} were committed
+   * @param fences the {@link Fence} of each group, which is the replicated record of the number and
+   *     the running hash of the group's last batch. The fences must have been read after all writes
+   *     up to {@code target} were committed
    */
   CompletableFuture<ArchiveSegment> build(long target, List<Fence> fences) {
     return upTo(fences).build(target);
@@ -169,8 +171,9 @@ final class SegmentBuilder {
 
   /**
    * Returns true if the built segment omits a write that ends at or before the target offset. This
-   * happens if the segment was full, or if it had to end before another group's atomic write that
-   * spans the target offset.
+   * happens if the segment was full. It also happens if an atomic write has offsets on both sides
+   * of the target. The segment must then end before that write, which also excludes the writes of
+   * other groups from there up to the target.
    */
   boolean isPartial() {
     return isPartial;
@@ -209,10 +212,10 @@ final class SegmentBuilder {
     }
 
     /**
-     * Sets the last batch to fetch to the last batch in the group's fence. If the archive has
-     * already reached or passed that batch, the archive's position must equal the fence's position.
-     * Otherwise, a clone of this cluster has written to the archive, and this method throws {@link
-     * Diverged}.
+     * Makes the cursor fetch up to the group's last committed batch, which {@code fence}
+     * identifies. If the archive has already reached or passed that batch, the archive's position
+     * must equal the fence's position. If the two positions differ, a clone of this cluster has
+     * written to the archive, and this method throws {@link Diverged}.
      */
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();
@@ -253,7 +256,8 @@ final class SegmentBuilder {
 
     /**
      * Fetches the next page of batches, starting with the replica at the given index. The replicas
-     * are tried one after the other, because any of them may have dropped its backlog.
+     * are tried one after the other, because a replica drops its backlog if the backlog exceeds its
+     * size limit.
      */
     private CompletableFuture<RetainedBatches.Page> nextPage(int replica) {
       if (replica == survey.backlogs().size()) {

@@ -70,8 +70,8 @@ final class StopAttempt implements BackgroundJob {
     /** The job asks all nodes for their status, to find the nodes that take part. */
     SURVEYING,
     /**
-     * The job has all data so far uploaded while the cluster still accepts writes. This shows that
-     * the archive works and belongs to this cluster, before any node is closed.
+     * The job asks the archiver to upload all data so far, while the cluster still accepts writes.
+     * This shows that the archive works and belongs to this cluster, before any node is closed.
      */
     CATCHING_UP,
     CLOSING,

@@ -81,9 +81,10 @@ record TrustedTimes(
   /**
    * The readings of the archiver's own clock during the upload round that built a segment.
    *
-   * @param began the reading before the archiver queried the groups. With this segment, the archive
-   *     contains all writes that were acknowledged by then. Empty if the segment is partial, which
-   *     means that it leaves some of those writes to the next segment
+   * @param began the reading from before the archiver asked the Raft groups of the event store for
+   *     their new writes. With this segment, the archive contains all writes that were acknowledged
+   *     by then. Empty if the segment is partial, which means that it leaves some of those writes
+   *     to the next segment
    * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, which ignores clock
    *     jumps, after the archiver fetched the writes. No correct timestamp of these writes is later
    *     than this time plus the clock skew
@@ -203,6 +204,8 @@ record TrustedTimes(
      * Adds the time at which the round started, so that a range also grows while nothing is
      * written. This time may start a new range only if the segment has no writes, because {@code
      * offset} might otherwise include writes from after that time.
+     *
+     * @param offset the offset at which the segment ends
      */
     void addRound(ClockReading began, long offset, boolean hasNoWrites) {
       if (!began.isTrusted()) {
@@ -257,9 +260,10 @@ record TrustedTimes(
     }
 
     /**
-     * Closes the open range, and removes it if it has only just started. While one node does not
-     * trust its clock, writes with trusted and uncertain timestamps alternate, and each such pair
-     * would otherwise leave a useless range behind.
+     * Closes the open range, and removes it if it started in this segment and is no longer than
+     * twice the clock skew. Writes receive their timestamps on several nodes. While one of these
+     * nodes does not trust its clock, trusted and untrusted timestamps alternate, and each trusted
+     * timestamp would otherwise leave a useless short range behind.
      */
     private void close() {
       if (isOpen
@@ -300,10 +304,12 @@ record TrustedTimes(
    * Adds the range {@code next} to the accepted ranges, unless its times are probably wrong.
    *
    * <p>If {@code next} starts before the accepted ranges end, the time has stepped back, so the
-   * clock was wrong either before or after the step. If all contradicted ranges start after {@code
-   * next} starts, {@code next} replaces them once it has lasted longer than they did together.
-   * Otherwise, {@code next} is added alongside them once it has lasted 15 minutes. Without this
-   * second rule, a clock that was wrong for a month would leave the following month uncertain.
+   * clock was wrong either before or after the step. The accepted ranges that end after the start
+   * of {@code next} are called <em>contradicted</em>. If all contradicted ranges also start after
+   * the start of {@code next}, then {@code next} replaces them once it has lasted longer than they
+   * did together. Otherwise, {@code next} is added alongside them once it has lasted 15 minutes.
+   * Without this second rule, a clock that was wrong for a month would leave the following month
+   * uncertain.
    *
    * <p>For example, a node runs for 10 minutes with tomorrow's date, and then restarts with the
    * correct date. For the first 10 minutes, the new range is not accepted. After that it is the

@@ -16,10 +16,13 @@ import java.util.concurrent.CompletionStage;
  * archive as it was at an earlier time, and sends this request to a node, which writes the entity
  * back to the event store. The node therefore receives no restored data other than this one entity.
  *
- * @param content the archived entity. The node replaces its {@code expectedSequenceNr} with the
- *     entity's current highest sequence number
- * @param replacedAt the offset at which a payload of the archived entity was last replaced, or 0 if
- *     no payload was replaced
+ * <p>An operator can <em>replace</em> the payload of a stored event, for example to remove personal
+ * data. If that happened after the archived time, the archived entity still has the old payload.
+ *
+ * @param content the archived entity. The node sets its {@code expectedSequenceNr} to the entity's
+ *     current highest sequence number
+ * @param replacedAt the offset (the position in the order of all writes) at which a payload of the
+ *     archived entity was last replaced, or 0 if no payload was replaced
  * @param force whether to proceed even if this brings back payloads that were replaced after the
  *     archived time, or if projections would receive only the entity's later events, because its
  *     first events had already been deleted at that time
@@ -31,7 +34,8 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
    * Describes what was written back: the number of events, and whether a snapshot and a durable
    * state were included.
    *
-   * @param shift the amount that was added to the entity's archived sequence numbers
+   * @param shift the amount that was added to the entity's archived sequence numbers, so that the
+   *     events follow the entity's current highest sequence number
    */
   public record Result(int events, boolean snapshot, boolean state, long shift) {}
 
@@ -67,13 +71,16 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
   }
 
   /**
-   * Fails if the entity's first events had already been deleted at the archived time, for example
-   * by event retention, and a projection that has no known gap (events that were removed before the
-   * projection read them) may read the entity. The check is skipped if {@code force} is set.
+   * Fails if a projection would receive only the entity's later events without reporting that. This
+   * is the case if the entity's first events had already been deleted at the archived time, for
+   * example by event retention, and a projection may read the entity. A projection that already
+   * reports a gap (events that were removed before it read them) is ignored. The check is skipped
+   * if {@code force} is set.
    *
-   * <p>The deleted events are not brought back. A view (a projection's read model in the event
-   * store) that has ignored the deleted entity, or has deleted its rows, would build rows from the
-   * later events alone, and would not report that events are missing.
+   * <p>The deleted first events are not brought back. A view (a projection's read model in the
+   * event store) may have no rows for the entity, because its handler has deleted them, or because
+   * the view was built after the entity was deleted. Such a view would build rows from the later
+   * events alone.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

@@ -33,8 +33,8 @@ final class UploadPlanner {
   private static final Logger LOG = LoggerFactory.getLogger(UploadPlanner.class);
 
   /**
-   * A batch is considered lost only after it has been missing in more than this number of upload
-   * rounds.
+   * A batch is considered lost only after more than this number of upload rounds have failed to
+   * find it on any replica.
    */
   static final int MISSING_BATCH_ROUNDS = 3;
 
@@ -181,9 +181,9 @@ final class UploadPlanner {
   }
 
   /**
-   * Returns the minimum offset that the next segment should reach, which is the highest offset of
-   * the archive's end and of all base backups. A new base backup can be restored only after the
-   * segments have reached its offset.
+   * Returns the minimum offset that the next segment should reach. This is the offset at which the
+   * archive ends, or the offset of a base backup if that is higher. A new base backup can be
+   * restored only after the segments have reached its offset.
    */
   private static long offsetToReach(ArchiveCatalog catalog) {
     return catalog.inventory().bases().stream()

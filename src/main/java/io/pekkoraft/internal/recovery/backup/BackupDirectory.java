@@ -162,7 +162,8 @@ public final class BackupDirectory {
 
   /**
    * Returns the names of all files that have a checksum, except the manifest. In the archive, this
-   * can include additional files that the manifest does not name.
+   * can include files that the manifest does not name, such as the file in which a set of snapshots
+   * records its position in the archive.
    */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();

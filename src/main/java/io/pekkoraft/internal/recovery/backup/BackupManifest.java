@@ -47,10 +47,11 @@ import java.util.stream.Stream;
  * @param replicas the number of replicas of each event group and machine group; 0 if the node ran
  *     only plain groups, and in a snapshot set
  * @param cluster whether the event groups and machine groups ran on Pekko Cluster
- * @param missingMachineGroups the machine groups from which no snapshot could be obtained, which is
- *     tolerated only in the archive. The list also includes the groups in {@code
- *     unchangedMachineGroups}. Version 0.3.0 does not know that field, and thus takes the snapshots
- *     of these groups from older backups instead of regarding the groups as deleted
+ * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
+ *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
+ *     The list contains the groups from which no snapshot could be obtained, and also the groups in
+ *     {@code unchangedMachineGroups}. A restore with version 0.3.0 ignores {@code
+ *     unchangedMachineGroups}, and would otherwise regard those groups as deleted
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
  *     of the same archive, each mapped to the folder of that backup
  * @param machinesAsOf present only for a snapshot set: the time at which work on the set started.
@@ -82,9 +83,10 @@ record BackupManifest(
    *
    * @param position the position of the group after the last of these batches
    * @param lastScrub the time at which the scrub (the background verification) last compared the
-   *     source replica with the other replicas
-   * @param erasureMark the time of the oldest deletion whose data the source replica had not yet
-   *     erased from its files
+   *     copied replica with the other replicas
+   * @param erasureMark the time of the oldest deletion whose bytes the copied replica had not yet
+   *     physically removed from its files. A deletion at first only hides the data, so the
+   *     checkpoint may still contain data that was deleted from this time on
    */
   record EventGroup(
       BatchPosition position,

@@ -82,8 +82,9 @@ public final class BackupSource implements BackupContent {
    * A failed step is retried for 20 seconds, after which the result fails with the reason.
    *
    * @param isForArchive if true, a machine group that provides no snapshot within {@link
-   *     #ARCHIVE_PATIENCE} is recorded as missing instead of failing the backup. The archive must
-   *     continue to back up the event store, and reports such a group itself
+   *     #ARCHIVE_PATIENCE} is recorded as missing instead of failing the backup. An unavailable
+   *     machine group must not prevent the archive from backing up the event store, and the
+   *     archive's status reports the missing snapshot separately
    */
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
@@ -109,8 +110,8 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Opens a source like {@link #open}, but only with the event groups, which are all that an export
-   * reads.
+   * Opens a source like {@link #open}, but only with the event groups. This is sufficient for
+   * {@code ctl export}, which converts only the event store's data to JSON Lines.
    */
   static CompletableFuture<BackupSource> ofEventStore(
       ActorSystem<?> system, BackupNode node, EventGroups data, BooleanSupplier isCancelled) {

@@ -132,8 +132,8 @@ public final class ConsistentCut {
             group -> clock.orTimeout(readFence(data, group).copy(), limit))
         .thenCompose(
             fences -> CompletionStages.all(pauses).thenApply(all -> positionsOf(all, fences)))
-        // Resume each writer. If a pause takes effect only after the attempt has failed, that
-        // writer is resumed at that point.
+        // Resume each writer. If a writer confirms its pause only after the attempt has failed, it
+        // is resumed as soon as the confirmation arrives.
         .whenComplete(
             (cut, failure) -> pauses.forEach(pause -> pause.thenAccept(it -> it.resume().run())));
   }
@@ -146,9 +146,10 @@ public final class ConsistentCut {
   }
 
   /**
-   * Performs the double collect, and returns the fence of each group, which identifies the group's
-   * last batch. The result fails with an {@link IllegalStateException} unless the last batches are
-   * the same in both passes, and thus belong to one instant.
+   * Performs the double collect, and returns the {@link Fence} of each group, which is the
+   * replicated record of the group's last batch. The result fails with an {@link
+   * IllegalStateException} unless the last batches are the same in both passes, and thus belong to
+   * one instant.
    *
    * @param hold pauses the writer of a group, and returns the number of its last batch
    * @param read reads the current fence of a group linearizably

@@ -170,9 +170,9 @@ final class EventGroupFiles implements AutoCloseable {
   }
 
   /**
-   * Reads a file of a checkpoint, and verifies it against the checksum that was recorded when the
-   * file was written. Without this check, a corrupt replica would produce a backup with valid
-   * checksums.
+   * Reads a file of a checkpoint, and verifies it against the checksum that the replica recorded
+   * when it wrote the file. Without this check, a file that has become corrupt on the replica's
+   * disk would be stored in the backup unnoticed.
    */
   static final class CheckedFile {
 

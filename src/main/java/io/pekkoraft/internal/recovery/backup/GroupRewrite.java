@@ -127,8 +127,9 @@ public final class GroupRewrite {
           copied -> onPage.accept(0));
       loader.finish();
     } finally {
-      // Delete the scratch directory durably, because it may contain data that the application has
-      // deleted, and no later step would clean it up.
+      // Delete the scratch directory durably. Its files may still contain the bytes of data that
+      // the application has deleted, which must not stay on disk, and no later step would remove
+      // the directory.
       files.delete(scratch);
       files.sync(scratch.getParent());
     }
@@ -150,8 +151,9 @@ public final class GroupRewrite {
 
   /**
    * Returns the highest offset (position in the order of all writes) that the backed-up cluster can
-   * have assigned by the time {@code nowMicros}. Unlike {@link StagedGroups#offsetBound}, the
-   * result is also correct before {@link #finish} has been called.
+   * have assigned by the time {@code nowMicros}. The bound depends on the time because offsets are
+   * derived from the clock, and that cluster may have kept writing after the backup. Unlike {@link
+   * StagedGroups#offsetBound}, the result is also correct before {@link #finish} has been called.
    */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);
@@ -165,10 +167,12 @@ public final class GroupRewrite {
   }
 
   /**
-   * Completes the rewrite by merging the per-group records of the old groups, such as their last
-   * offsets, so that each new group continues where its old groups ended. Call this method before
-   * {@link StagedGroups#offsetBound} and {@link StagedGroups#raiseCeiling}. It produces the same
-   * keys on each node, and its duration does not depend on the amount of data.
+   * Completes the rewrite by merging the records that describe an old group as a whole, such as its
+   * last offset, so that each new group continues where its old groups ended. Call this method
+   * before {@link StagedGroups#offsetBound} and {@link StagedGroups#raiseCeiling}, which read these
+   * records. The method writes the same keys on each node, so the replicas of a group stay
+   * identical even if each node restores its own replica. Its duration does not depend on the
+   * amount of data.
    */
   public void finish() {
     if (keepsGroups()) {

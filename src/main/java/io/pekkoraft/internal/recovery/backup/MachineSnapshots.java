@@ -155,9 +155,10 @@ public final class MachineSnapshots {
   }
 
   /**
-   * Returns the names of the machine groups that are serving, and therefore have data, according to
-   * this node's copy of the placement table, which records the groups and the nodes of their
-   * replicas. That copy may be out of date.
+   * Returns the names of the machine groups that accept requests, and may therefore have data. A
+   * new group is omitted until it has all its replicas. The names come from this node's copy of the
+   * placement table, which records the groups and the nodes of their replicas. That copy may be out
+   * of date.
    */
   public List<String> groups() {
     return placement.machines().serving();
@@ -168,7 +169,7 @@ public final class MachineSnapshots {
    * snapshot of a group that has not changed.
    *
    * @param lastChanged an index after which no entry changes the state that a restore reads from a
-   *     snapshot
+   *     snapshot. The later entries, such as the no-op of a new leader, need no new snapshot
    * @param lastIndex the index of the last entry in the leader's log
    */
   public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
@@ -197,11 +198,11 @@ public final class MachineSnapshots {
 
   /**
    * Returns the end of the log of each of the {@link #groups}, keyed by group name. The value is
-   * empty for a group that has no confirmed leader.
+   * empty for a group that has no {@link ConfirmedLeader}.
    *
    * @param countsElapsedTime true if every log entry counts as a change while the state machine has
-   *     a pending timer. Entries record the elapsed time, so each entry shortens the remaining
-   *     delay of the timer
+   *     a pending timer. Each entry records how much time has passed in the group, so even an entry
+   *     without a command shortens the timer's remaining delay, which is part of the snapshot
    */
   public CompletableFuture<SortedMap<String, Optional<LogEnd>>> logEnds(boolean countsElapsedTime) {
     var requests = new TreeMap<String, CompletableFuture<Optional<LogEnd>>>();

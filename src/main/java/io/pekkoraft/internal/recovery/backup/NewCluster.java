@@ -59,8 +59,8 @@ public record NewCluster(
   private static final int DEFAULT_CAPACITY = 100;
 
   /**
-   * The first format version for which every standby node is known to understand {@link
-   * #hasFinalSnapshots}.
+   * The first format version that only releases with {@link #hasFinalSnapshots} can read. If the
+   * restored data has at least this version, no node of a standby ignores that flag.
    */
   private static final int FORMAT_WITH_FINAL_SNAPSHOTS = 9;
 
@@ -153,9 +153,10 @@ public record NewCluster(
    * groups and their peers.
    *
    * @param all the directories over which the event groups were spread when their data was loaded
-   * @param founders the directories in {@code all} that take part in bootstrapping the cluster.
-   *     Each event group must have a replica in at least one of these directories. The running
-   *     cluster later adds the missing replicas
+   * @param founders the directories in {@code all} with which the new cluster is first started, for
+   *     example those of the standby nodes that are available at the promotion. Each event group
+   *     must have a replica in at least one of these directories. The running cluster later adds
+   *     the replicas that the other directories would have held
    */
   public static NewCluster draw(
       Shape shape,
@@ -197,10 +198,10 @@ public record NewCluster(
   }
 
   /**
-   * Returns a copy of this description that is marked as the result of a planned promotion without
-   * data loss. After any other restore, a lock may have been granted after the snapshot was taken,
-   * so the locks in the machine groups have to wait for such unknown holders. With this mark, they
-   * do not have to wait.
+   * Returns a copy of this description in which {@link #hasFinalSnapshots} is set, for a planned
+   * promotion without data loss. After any other restore, the former cluster may have granted a
+   * lock after the snapshot was taken. A restored lock state machine then has to wait until the
+   * lock of such an unknown holder must have expired. With this flag, it does not have to wait.
    *
    * <p>The flag is not set if the data has the format of release 0.3.0. Some nodes of such a
    * standby may still run that release and would ignore the flag, so the replicas of a group would
@@ -212,9 +213,10 @@ public record NewCluster(
   }
 
   /**
-   * Returns true if the snapshot of {@code group} includes every command of the former group. This
-   * is never true for a plain group, because closing a cluster for writes does not stop its plain
-   * groups.
+   * Returns true if the snapshot of {@code group} includes every command of that group in the
+   * former cluster. This is never true for a plain group. Before a planned promotion, {@code ctl
+   * close} makes the former cluster reject writes, but its plain groups continue to accept
+   * commands.
    */
   boolean hasFinalSnapshotOf(Group group) {
     return hasFinalSnapshots && group.kind() == Kind.MACHINE;

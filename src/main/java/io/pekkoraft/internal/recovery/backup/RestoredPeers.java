@@ -39,8 +39,8 @@ public final class RestoredPeers {
    *
    * @param id the id of the data directory. If {@code cluster} has no directory with this id, no
    *     peers are written
-   * @param snapshots the snapshots from which the plain groups and machine groups start, keyed by
-   *     group name
+   * @param snapshots the snapshots from which the groups that run the application's state machines
+   *     start, keyed by group name
    * @param storage opens the Raft journal and snapshot storage in a directory
    */
   public static void write(

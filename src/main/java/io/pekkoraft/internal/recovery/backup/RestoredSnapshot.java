@@ -39,14 +39,15 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
   }
 
   /**
-   * Stores {@code peer} in {@code node} as a founding member of the new group, with a log that
-   * starts with this snapshot.
+   * Stores {@code peer} in {@code node} as a founding member of the new group, that is, as one of
+   * the peers with which the group is first started. The peer's log starts with this snapshot.
    *
    * @param now the time from which the first term and index are derived. It must be the same for
    *     all founding members of the group
-   * @param isFinal true if the snapshot includes every command of the former group. The state
-   *     machine is then not notified of a restore, because nothing that it has granted, such as a
-   *     lock, can have been lost. The first term and index are still chosen by {@link NewStart}
+   * @param isFinal true if the snapshot includes every command of the former group. Normally, the
+   *     snapshot tells the state machine that it was restored, and that later commands, such as the
+   *     grant of a lock, may have been lost. A final snapshot does not do so. The first term and
+   *     index are chosen by {@link NewStart} in both cases
    */
   void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {

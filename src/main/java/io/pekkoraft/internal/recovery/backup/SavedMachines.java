@@ -44,8 +44,8 @@ public final class SavedMachines {
    * The snapshot that was chosen for a group.
    *
    * @param backup the backup that contains the snapshot file
-   * @param time the time of the newest offered backup at which the group still had the state in
-   *     this snapshot
+   * @param time the time of the offered backup that contains the snapshot or refers to it. The
+   *     group still had the state in the snapshot at that time, even if the file is older
    */
   record Saved(BackupDirectory backup, BackupManifest.MachineGroup group, Instant time) {}
 

@@ -86,9 +86,10 @@ public record SavedSnapshots(
 
   /**
    * Rejects the restore if {@code now} is before the time of the saved data, which means that
-   * either this machine's clock or the clock of the backup is wrong. Restored groups derive their
-   * first terms and indexes from the clock, so fencing tokens could otherwise repeat. The check
-   * always passes if there are no snapshots.
+   * either this machine's clock or the clock of the backup is wrong. Applications use a group's
+   * terms and log indexes as fencing tokens. A restored group derives its first term and index from
+   * the clock, so with a clock that is behind, it could repeat the tokens of the group that was
+   * backed up. The check always passes if there are no snapshots.
    *
    * @param restored the time of the restored data, which may be later than all snapshots
    */

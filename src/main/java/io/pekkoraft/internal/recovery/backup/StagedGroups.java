@@ -113,8 +113,9 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Durably replaces the databases of a group with the group's data from a backup. Each checkpoint
-   * file of the backup is read only once for all replicas.
+   * Durably replaces the databases of a group with the group's data from a backup. For each group,
+   * the backup contains a checkpoint (a point-in-time copy of the RocksDB files) and the batches of
+   * writes that follow the checkpoint. Each checkpoint file is read only once for all replicas.
    *
    * <p>No database is opened or renamed to its final name until all checkpoint files have been
    * verified. RocksDB would open a table file with a flipped bit without an error, and the checksum
@@ -306,11 +307,13 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Returns an upper bound for the event store offsets (positions in the order of all writes) that
-   * the former cluster, from which the backup was taken, can have assigned by {@code nowMicros},
-   * including offsets assigned after the backup, as far as the data of these groups shows. Offsets
-   * are derived from the clock, but the current time alone is not such a bound, because a group's
-   * offsets may run ahead of the clock.
+   * Returns an upper bound for the offsets (positions in the order of all writes to the event
+   * store) that the former cluster can have assigned by {@code nowMicros}. The former cluster is
+   * the cluster from which the backup was taken, and it may have kept writing after the backup.
+   *
+   * <p>Offsets are derived from the clock, but the current time alone is not such a bound, because
+   * a group's offsets may run ahead of the clock. Each group has stored by how much they did (see
+   * {@link TimeMark}). The bound does not cover a further lead that arose only after the backup.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()

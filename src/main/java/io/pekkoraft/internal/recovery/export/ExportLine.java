@@ -53,11 +53,12 @@ public sealed interface ExportLine {
    *
    * @param offset the offset of the last write in the export
    * @param next the offset after which the next incremental export can continue, because no later
-   *     write is assigned an offset up to this value. An incremental export omits the events above
-   *     this offset, whereas other exports include them
+   *     write is assigned an offset up to this value. An incremental export contains only the
+   *     writes after the offset at which an earlier export ended. It omits the events above {@code
+   *     next}, whereas other exports include them
    * @param partial the filters of a partial export, or empty for a full export
-   * @param gaps the offset ranges from which no query may resume. The list is empty for a partial
-   *     export
+   * @param gaps the offset ranges from which no query may resume; see {@link Gap}. The list is
+   *     empty for a partial export
    */
   record Header(
       int format,
@@ -69,9 +70,10 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * A range of offsets, above {@code after} and up to {@code to}, that the slices {@code minSlice}
-   * to {@code maxSlice} have never used, except in a history that was discarded, for example by a
-   * restore. No query may resume from such an offset.
+   * A range of offsets, above {@code after} and up to {@code to}, in which the slices {@code
+   * minSlice} to {@code maxSlice} have no writes. Earlier writes may have had such offsets, but
+   * were discarded, for example by a restore from a backup. A reader that has stored such an offset
+   * has seen writes that no longer exist, so no query may resume from it.
    */
   record Gap(
       @JsonFormat(shape = STRING) long after,
@@ -106,11 +108,12 @@ public sealed interface ExportLine {
   }
 
   /**
-   * The sequence numbers of one persistence id. They are taken from the entity's head record; see
-   * {@link io.pekkoraft.internal.store.schema.EntityHead}.
+   * The sequence numbers of one persistence id. They are taken from the record that the event store
+   * keeps for each entity; see {@link io.pekkoraft.internal.store.schema.EntityHead}.
    *
    * @param deletedTo the sequence number up to which the events are deleted
-   * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0
+   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
+   *     no such deletion. Such a deletion uses up one sequence number, as an event would
    * @param deleted true if the whole entity is deleted
    * @param offset the offset at which the query for persistence ids lists this id
    */
@@ -198,7 +201,8 @@ public sealed interface ExportLine {
    * that had not reached {@code offset} can detect that it has missed events.
    *
    * @param topic the hash that identifies the tag or entity type of the deleted events
-   * @param removedAt see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
+   * @param removedAt the offset at which the events' whole entity was deleted, or 0 if the events
+   *     were deleted in another way; see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
    */
   record DeletionMark(
       int slice,
@@ -224,9 +228,11 @@ public sealed interface ExportLine {
   /**
    * One instance of a projection, such as the instance for one tag or one range of slices.
    *
-   * @param shares the slice ranges that the instance owns. Empty unless the instance has taken over
-   *     slices from another instance or has handed slices over
-   * @param retired true if an operator has retired the instance
+   * @param shares the slice ranges for which the instance records the progress, each with the
+   *     offset up to which a former owner has processed it. Empty unless the instance has taken
+   *     over slices from another instance or has handed slices over
+   * @param retired true if an operator has declared with {@code ctl retire} that the instance no
+   *     longer runs
    */
   record Instance(
       String key,
@@ -241,8 +247,8 @@ public sealed interface ExportLine {
    * The metadata of a view, which is a read model that a projection stores in the event store.
    *
    * @param backfilling true if the existing rows are still being reindexed, so that some rows have
-   *     the entries of an earlier set of indexes. The position of the backfill is not exported,
-   *     because it is the encoded key of a row
+   *     the entries of an earlier set of indexes. The row that the reindexing has reached is not
+   *     exported, so it starts again at the first row after an import
    * @param tables the tables of the view, or empty if the view has only an unnamed table with text
    *     keys
    */
@@ -316,8 +322,8 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * An offset from a history that was discarded, for example by a restore. No query may resume from
-   * this offset.
+   * An offset of a write that was discarded, for example by a restore from a backup. A reader that
+   * has stored this offset has seen a write that no longer exists, so no query may resume from it.
    */
   record RefusedOffset(@JsonFormat(shape = STRING) long offset) implements ExportLine {}
 

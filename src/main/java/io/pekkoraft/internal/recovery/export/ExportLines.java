@@ -102,8 +102,8 @@ final class ExportLines {
   }
 
   /**
-   * Returns the offset ranges from which no query may resume. Equal ranges of adjacent slices are
-   * merged into one entry.
+   * Returns the offset ranges from which no query may resume (see {@link ExportLine.Gap}). Equal
+   * ranges of adjacent slices are merged into one entry.
    */
   private static List<ExportLine.Gap> gaps(Supplier<Stream<GroupContent>> groups, long end) {
     var gaps = new ArrayList<ExportLine.Gap>();

@@ -17,14 +17,15 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The offset from which the next incremental export continues. An offset is the position of a write
- * in the order of all writes to the event store. An export is written from a backup of the event
- * store. A node determines this offset before that backup starts, so the backup contains every
- * write up to this offset.
+ * in the order of all writes to the event store, and an incremental export contains only the writes
+ * after a given offset. An export is written from a backup of the event store. A node determines
+ * this offset before that backup starts, so the backup contains every write up to this offset.
  *
- * <p>The last offset in the backup cannot be used instead. A backup briefly pauses writes in all
- * event groups (the Raft groups that store the entities), and that pause can time out. A group
- * whose clock is behind may then still write an event below the backup's last offset, and neither
- * this export nor the next would contain the event.
+ * <p>The last offset in the backup cannot be used instead. Each event group (a Raft group that
+ * stores a share of the entities) derives its offsets from its own clock. A backup briefly pauses
+ * the writes of all groups, but that pause can time out. A group whose clock is behind may then
+ * still write an event below the backup's last offset, and neither this export nor the next would
+ * contain the event.
  *
  * @param next the offset. Every event group has promised to assign only higher offsets to future
  *     writes

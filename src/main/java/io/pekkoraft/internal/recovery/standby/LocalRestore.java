@@ -47,23 +47,24 @@ import org.jspecify.annotations.Nullable;
  * changes any, and publishes no directory until all are prepared.
  *
  * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
- * for each other, so no pause is needed between rounds, and they read the same source files at
- * about the same time.
+ * for each other, so no pause is needed between rounds. The rounds also make the standbys read the
+ * same source files at about the same time.
  *
- * <p>The standbys share their plan and the ids of the new cluster through a {@link
- * StandbyCoordination}. The source may be read-only, so these objects are stored among the
- * temporary files of the first directory, which is published last. For example, suppose that the
- * process is killed after it has published the second of three directories. The repeated command
- * finds the ids of the new cluster in the first directory, so the two remaining directories become
- * part of the same cluster. Each directory is marked with the id of its restore (the <em>run</em>),
- * so a directory that belongs to another restore is rejected.
+ * <p>The standbys share their plan (the description of what they restore) and the ids of the new
+ * cluster through a {@link StandbyCoordination}. The source may be read-only, so these objects are
+ * stored among the temporary files of the first directory, which is published last. For example,
+ * suppose that the process is killed after it has published the second of three directories. The
+ * repeated command finds the ids of the new cluster in the first directory, so the two remaining
+ * directories become part of the same cluster. Each directory is marked with the id of its restore
+ * (the <em>run</em>), so a directory that belongs to another restore is rejected.
  */
 public final class LocalRestore implements BackgroundJob {
   private static final long MEMORY_BYTES = 64 << 20;
 
   /**
-   * The minimum size of the source data for which {@link Standby#rehearse} is called. Less data is
-   * loaded so quickly that warming up in the background saves no time.
+   * The minimum size of the source data for which {@link Standby#rehearse} is called, which loads
+   * the classes for the last steps in the background while the data is being restored. Less data is
+   * restored so quickly that this warm-up saves no time.
    */
   private static final long REHEARSAL_BYTES = 32 << 20;
 
@@ -76,8 +77,9 @@ public final class LocalRestore implements BackgroundJob {
 
   /**
    * The number of consecutive rounds without progress that are tolerated before the restore fails.
-   * The standbys see each other's writes in the next round, so a healthy restore does not reach
-   * this limit.
+   * A standby waits only for objects that the other standbys store in the {@link
+   * StandbyCoordination}, and sees those objects in the next round, so a healthy restore does not
+   * reach this limit.
    */
   private static final int MAX_IDLE_ROUNDS = 5;
 
@@ -223,10 +225,11 @@ public final class LocalRestore implements BackgroundJob {
    * state {@code earlier}.
    *
    * <p>The times are compared only if the operator has requested a time, because the archive of an
-   * idle cluster gains segments without writes, so its newest point gets a later time for the same
-   * data. For a restore of the newest point, the snapshots are compared as well, because the
-   * commands of a machine group (a group that runs an application's state machine) do not raise the
-   * event store's offset and are visible only in the snapshots.
+   * idle cluster keeps gaining segments that contain no writes. The newest point of such an archive
+   * gets a later time, although the data is the same. For a restore of the newest point, the
+   * snapshots are compared as well, because the commands of a machine group (a group that runs an
+   * application's state machine) do not raise the event store's offset and are visible only in the
+   * snapshots.
    */
   private boolean endsLike(ArchivedState earlier) {
     var state = selection.state();
@@ -324,8 +327,8 @@ public final class LocalRestore implements BackgroundJob {
       return;
     }
     coordination.propose(plan);
-    // Verify the snapshots now, although they are needed last, so that a corrupt snapshot is not
-    // discovered only after hours of loading.
+    // Verify the snapshots of the groups that run an application's state machine now, although they
+    // are needed last, so that a corrupt snapshot is not discovered only after hours of loading.
     plan.end().orElseThrow().snapshots().open(sources.get().store());
     if (selection.info().bytes() >= REHEARSAL_BYTES) {
       standbys.get(0).rehearse();

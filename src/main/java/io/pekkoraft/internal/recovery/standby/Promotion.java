@@ -83,12 +83,16 @@ public final class Promotion {
    */
   private Offer offer;
 
-  /** The highest offset that this command has seen in the archive. */
+  /**
+   * The highest event store offset (position in the order of all writes) that this command has seen
+   * in the archive. The new cluster assigns only higher offsets.
+   */
   private long archivedOffset;
 
   /**
    * How often {@code ctl open --force} had reopened the former cluster before this promotion, or
-   * empty if that count could not be read; see {@link ArchivedStops.Takeover#reopenings}.
+   * empty if that count could not be read. A higher count in the archive later shows that the
+   * former cluster has been reopened since; see {@link ArchivedStops.Takeover#reopenings}.
    */
   private Optional<Long> reopenings = Optional.empty();
 
@@ -140,8 +144,9 @@ public final class Promotion {
     /** Writes the decision. The nodes then finish their directories without this command. */
     DECIDING,
     /**
-     * Checks that the decision of another command is still valid, and fences the former cluster if
-     * that command could not do so.
+     * Checks that the decision of another command has not become void. With {@code --force}, this
+     * state also fences the former cluster if the archive does not confirm that the other command
+     * has done so.
      */
     REPEATING,
     PROMOTED
@@ -168,7 +173,8 @@ public final class Promotion {
   private record Choice(ArchivedState state, List<StandbyReport> founders, boolean isOfArchive) {}
 
   /**
-   * Creates the command, and reads the standby's plan and nodes from {@code coordination}.
+   * Creates the command, and reads the standby's {@link StandbyCoordination.Plan} and its list of
+   * nodes from {@code coordination}.
    *
    * @param pause sleeps briefly. It is called between polls while the command waits for the nodes'
    *     reports
@@ -389,10 +395,11 @@ public final class Promotion {
   }
 
   /**
-   * Completes a forced repetition of a promotion whose fencing the archive does not confirm. Tries
-   * to fence the former cluster again, because the archive may have become writable since the
-   * earlier command. Then allows the nodes to finish without confirmation, and adds {@code loss} to
-   * the reported losses.
+   * Completes a command with {@code --force} that has found an earlier decision, if the archive
+   * does not confirm that the former cluster is shut out. Tries to fence the former cluster again,
+   * because the archive may have become writable since the earlier command. Then allows the nodes
+   * to finish without that confirmation (see {@link StandbyCoordination#waiveConfirmation}), and
+   * adds {@code loss} to the sentences that warn the operator of possible data loss.
    */
   private void repeatUnconfirmed(String loss) {
     readArchive(); // This call throws if the archive belongs to another cluster.
@@ -424,7 +431,7 @@ public final class Promotion {
 
   /**
    * Returns the best state that the archive can provide. A corrupt or unreadable archive does not
-   * fail this method; the problems are listed as losses in the result.
+   * fail this method; the problems are listed in {@link Offer#losses}.
    */
   private Offer readArchive() {
     var losses = new ArrayList<String>();
@@ -549,9 +556,9 @@ public final class Promotion {
 
   /**
    * Chooses the state of the new cluster. If the archive's state cannot be used, the choice depends
-   * on the states in the nodes' reports. A report is several seconds old, and its state is reliable
-   * only once the node has stopped there, so this method first waits for the nodes to report that
-   * they are frozen.
+   * on the states in the nodes' reports. A report is several seconds old, so a node that still
+   * applies segments may have passed the reported state. This method therefore first waits for the
+   * nodes to report that they are frozen, which means that they have stopped applying segments.
    */
   private void chooseWhileFrozen() {
     var reports = recentReports();
@@ -585,9 +592,10 @@ public final class Promotion {
   }
 
   /**
-   * Stores the decision for an ordinary restore, which has a fixed end and does not follow the
-   * archive, if all of its nodes have reported that they have reached that end. Does nothing
-   * otherwise.
+   * Stores the decision for an ordinary restore, if all of its nodes have reported that they have
+   * reached the requested point. Does nothing otherwise. An ordinary restore runs the same {@link
+   * Standby} nodes, but stops at a fixed point instead of following the archive, and needs no
+   * promote command.
    */
   void decideIfComplete(RestoreSource source) {
     var reports = coordination.reports(plan);

@@ -115,7 +115,8 @@ public final class Standby implements BackgroundJob {
 
   /**
    * The time of the cut, truncated to the minute, at which this node last checked the archive for
-   * new snapshots. The next field holds the version of the snapshots that the node found then.
+   * new snapshots of the application's state machines; see {@link #keepSnapshots}. The next field
+   * holds the {@link ArchiveTail#snapshotsVersion} that the node found then.
    */
   private Instant snapshotsMinute = Instant.MIN;
 
@@ -138,8 +139,9 @@ public final class Standby implements BackgroundJob {
 
   private enum Phase {
     /**
-     * The node waits for the shared plan and for the other nodes, because the names and zones of
-     * all nodes determine which event groups this node holds.
+     * The node waits for the shared {@link StandbyCoordination.Plan}, which describes what the
+     * nodes restore, and for the other nodes. The names and zones of all nodes determine which
+     * event groups this node holds.
      */
     JOINING,
     FOLLOWING,
@@ -157,8 +159,8 @@ public final class Standby implements BackgroundJob {
    *     ignored
    * @param end the point to restore, or empty to follow the archive until the promotion
    * @param eraseWithin the time within which deleted data must be removed from this node's files
-   * @param run the id of the {@link LocalRestore} that has created the plan, or empty if each node
-   *     runs its own command
+   * @param run the id of the {@link LocalRestore} that runs this node, or empty if each node runs
+   *     its own command
    */
   public record Options(
       Path directory,
@@ -221,8 +223,8 @@ public final class Standby implements BackgroundJob {
   /**
    * The file system, clock, threads and callbacks that a standby uses.
    *
-   * @param founders opens the Raft journal and snapshot storage in a directory, so that the peers
-   *     of the new cluster can be written
+   * @param founders opens the Raft journal and snapshot storage in a directory, so that the initial
+   *     Raft state of the new cluster's peers can be written there
    * @param compactions runs the rewrites that remove deleted data from the files, and other work
    *     that runs concurrently with the steps
    * @param out receives the lines to print for the operator
@@ -568,13 +570,17 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Finishes a directory that cannot be a founding member of the new cluster, so that its node
-   * joins that cluster as a new node without data. Any data in the directory is discarded, because
-   * the peers of this node may already have voted from another directory.
+   * Finishes a directory that cannot be a founding member of the new cluster, because the decision
+   * does not list the directory or because a copy of the directory has already taken its place. The
+   * node then joins that cluster as a new node without data. Any data in the directory is
+   * discarded, because the peers that were assigned to this node may already have voted from
+   * another directory, and must not vote twice.
    */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
-      refresh(); // This call throws if the decision belongs to an earlier standby in this location.
+      // This call throws if the archive now belongs to another cluster. The decision was then left
+      // in this location by an earlier standby.
+      refresh();
     } catch (BackupException e) {
       // Ignore the failure, because the former cluster's archive may have been deleted since the
       // promotion.
@@ -648,8 +654,9 @@ public final class Standby implements BackgroundJob {
       refresh();
       lookForErasure();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
-      // Check for a freeze again after finding a new segment. If the standby is still not frozen,
-      // any promotion searches the archive later and therefore finds this segment too.
+      // Check for a freeze again after finding a new segment. A promotion first freezes the nodes
+      // and then looks for the end of the archive. If there is still no freeze, any promotion
+      // therefore finds this segment too, and this node cannot advance beyond the promotion's cut.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
       goal = isFrozen ? goal : found;
     }
@@ -814,8 +821,8 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Verifies the checksums of a standby's database files one last time before the directory is
-   * finished. An ordinary restore skips this check, because it has just verified its files while
-   * loading them.
+   * finished. An ordinary restore skips this check, because it has only just written its files from
+   * data whose checksums it verified.
    */
   private void verifyTables() {
     var unverified = plan.end().isEmpty() ? scrub.runLastPass(replay.stores()) : 0;

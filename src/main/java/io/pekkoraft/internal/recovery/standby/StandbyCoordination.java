@@ -71,8 +71,9 @@ public record StandbyCoordination(ObjectStore store) {
    * @param source the id of the archived cluster
    * @param nodes the number of nodes of the new cluster
    * @param end the state at which a restore ends, or empty for a standby, which follows the archive
-   * @param route the base backup and the amount of segment data that lead to {@code end}. Empty if
-   *     there is no end, or if version 0.3.0 wrote the plan
+   * @param route the base backup from which the restore starts, and the size of the data that it
+   *     must read to reach {@code end}, which is used to report progress. Empty if there is no end,
+   *     or if version 0.3.0 wrote the plan
    */
   record Plan(
       String id,
@@ -116,8 +117,9 @@ public record StandbyCoordination(ObjectStore store) {
    *     with {@code --force}
    * @param isFormerShutOut true if the archive contains the object that makes the former cluster
    *     reject writes, which is called shutting that cluster out
-   * @param stop the number of the {@code ctl close} attempt that had closed the former cluster when
-   *     it was shut out, or empty if that cluster may still have been accepting writes
+   * @param stop the number with which the archive identifies the run of {@code ctl close} that had
+   *     stopped the former cluster's writes before that cluster was shut out, or empty if that
+   *     cluster may still have been accepting writes
    * @param takeover the facts with which a later check determines whether the former cluster has
    *     been reopened. Empty for a restore, and for a promotion by version 0.3.0
    * @param erasure the number of the archive segment at which {@code ctl erase} last ran. If
@@ -146,8 +148,8 @@ public record StandbyCoordination(ObjectStore store) {
 
     /**
      * Rejects a restore that is resumed long after this decision was made. The first fencing tokens
-     * and offsets of the new cluster are derived from the time of the decision, and another cluster
-     * may have used higher values since then.
+     * (of the library's locks) and the first event store offsets of the new cluster are derived
+     * from the time of the decision, and another cluster may have used higher values since then.
      *
      * <p>Call this method only while no directory has been published (made ready for a node to
      * start). After that, the restore must be completed with the same decision, because all other
@@ -283,9 +285,10 @@ public record StandbyCoordination(ObjectStore store) {
   /**
    * Returns the node that holds each number.
    *
-   * <p>On a server without conditional writes, an announcement that has timed out can arrive late
-   * and overwrite the announcement of another node. Its sender has meanwhile taken another number,
-   * and so appears twice. The reports then show which node really uses each of the two numbers.
+   * <p>On an S3 server without conditional writes, a request that creates {@code node-N} can time
+   * out, arrive late, and overwrite the object that another node has created in the meantime. The
+   * sender of that request has taken another number by then, and so appears under two numbers. The
+   * objects {@code report-N} then show which node really uses each of the two numbers.
    */
   private Map<Integer, Node> nodesByNumber(Plan plan) {
     var nodes = new TreeMap<Integer, Node>();

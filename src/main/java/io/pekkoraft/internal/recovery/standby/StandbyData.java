@@ -84,10 +84,10 @@ final class StandbyData implements AutoCloseable {
    *     this node does not need them
    * @param cut the cut up to which the databases durably contain all writes
    * @param written the cut beyond which the databases contain no write
-   * @param erasedAt a segment number. The files contain no data that the former cluster erased
-   *     (removed from its own files with {@code ctl erase}) before it archived this segment,
-   *     because either the base backup was taken after that segment or the files were rewritten
-   *     without deleted data after it
+   * @param erasedAt the number of the segment at which the base backup was taken, or after which
+   *     the files were last rewritten without deleted data. The files contain no data that the
+   *     former cluster erased (removed from its own files with {@code ctl erase}) before it
+   *     archived this segment
    */
   private record Note(
       Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
@@ -195,7 +195,10 @@ final class StandbyData implements AutoCloseable {
     return !goal.includes(written) || cut.endsLike(goal) && !cut.equals(goal);
   }
 
-  /** Loads the next group of the base backup that this node needs. */
+  /**
+   * Loads the next of the former cluster's groups from the base backup. Skips the groups that
+   * contain no data for this node's groups.
+   */
   void fillNext(RestoreSource source, Consumer<BackupProgress> progress) {
     var needed = IntStream.range(0, cut.groups()).filter(rewrite::needs).boxed().toList();
     var group = needed.stream().filter(it -> it >= note.filled()).findFirst();
@@ -222,8 +225,9 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      // Reset erasedAt, because the archive is reusing segment numbers, so the recorded number can
-      // no longer be compared with the numbers of new segments.
+      // The segment's number is below erasedAt, although the data had already reached that number.
+      // The archive is therefore reusing segment numbers, so reset erasedAt, which can no longer be
+      // compared with the numbers of new segments.
       saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {
@@ -284,9 +288,9 @@ final class StandbyData implements AutoCloseable {
    * Durably prepares the databases for the new cluster, in two steps. First, if the number of event
    * groups has changed, the method merges the per-group records of the former groups, such as their
    * last offsets; see {@link GroupRewrite#finish}. Then it makes each group assign only offsets
-   * that are above both {@code highestOffset} and the offsets that the former cluster can have
-   * assigned in that group by {@code time}. Otherwise, a projection that resumes from an offset of
-   * the former cluster would skip new events.
+   * (positions in the order of all writes) that are above both {@code highestOffset} and the
+   * offsets that the former cluster can have assigned in that group by {@code time}. Otherwise, a
+   * projection that resumes from an offset of the former cluster would skip new events.
    *
    * <p>Both steps make the same changes in every replica of a group. The method can be repeated
    * after a crash.

@@ -94,13 +94,14 @@ final class StandbyDirectory implements AutoCloseable {
    *
    * @param id the id of the data directory. A directory that has been emptied generates a new id
    * @param snapshotsIn the name of the subdirectory that contains the local copies of the snapshots
-   * @param token the random value with which this directory asks to become a founding member; see
-   *     {@link StandbyCoordination#mayFound}
+   * @param token the random value that distinguishes this directory from copies of it, of which
+   *     only one may create the first peers of the new cluster; see {@link
+   *     StandbyCoordination#mayFound}
    * @param isPrepared true if only renames remain to finish the directory
    * @param run the id of the {@link LocalRestore} to which the directory belongs, if any; see
    *     {@link Standby.Options#run}
-   * @param cluster the id of the cluster for which the result has been prepared. Empty before the
-   *     result is prepared, and in a note written by version 0.3.0
+   * @param cluster the id of the cluster for which the subdirectory {@code result} has been
+   *     prepared. Empty before it is prepared, and in a note written by version 0.3.0
    */
   private record Note(
       String id,
@@ -226,8 +227,9 @@ final class StandbyDirectory implements AutoCloseable {
         // A crash interrupted the final cleanup. Repeating the same command completes it.
         return mark;
       }
-      // Delete any leftover temporary files. No command can resume without the plan, and the files
-      // would prevent the node from starting.
+      // The directory is finished, and its restore's plan has already been deleted from
+      // coordination/, so no command can resume that restore. Delete any leftover temporary files,
+      // because they would prevent the node from starting.
       deleteStaged(path);
       throw new BackupException(BackupException.Reason.REFUSED, "[" + path + "] " + RESTORED);
     } catch (IOException e) {
@@ -456,9 +458,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Finishes the databases and writes the Raft peers of the new cluster into {@code result}, so
-   * that only the renames in {@link #adopt} and {@link #publish} remain. {@code data} must be at
-   * exactly the archive position that the decision specifies.
+   * Makes the last changes to the databases (see {@link StandbyData#finish}) and writes the Raft
+   * peers of the new cluster into {@code result}, so that only the renames in {@link #adopt} and
+   * {@link #publish} remain. {@code data} must be at exactly the archive position that the decision
+   * specifies.
    */
   void prepare(StandbyCoordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());
@@ -493,8 +496,8 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * Prepares a directory that is not a founding member of the new cluster. The directory receives a
    * new id and the cluster's placement table (which assigns replicas to data directories), but no
-   * peers. With that table, its node can only join the new cluster, and cannot bootstrap a
-   * separate, empty store.
+   * peers. With that table, its node can only join the new cluster, and cannot bootstrap a separate
+   * cluster with an empty event store.
    */
   void prepareWithoutData(NewCluster cluster) {
     var other = Note.first(note.run());

@@ -135,11 +135,13 @@ final class StandbyErasure {
    * Returns true if a database must be rewritten now, which is normally the case when its oldest
    * unerased deletion is half as old as the deadline.
    *
-   * <p>Two kinds of deletions are due as soon as they arrive: deletions of events that the cluster
-   * retained until a projection had read them can already be half as old as the deadline, and
-   * deletions of unknown age are due immediately. To prevent these deletions from causing
-   * continuous rewrites, the rewrites of a database are spaced one eighth of the deadline apart.
-   * The spacing does not apply once a deletion has reached five eighths of the deadline.
+   * <p>Two kinds of deletions can be due as soon as they arrive. First, the cluster retains deleted
+   * events until the projections have read them. The later removal of such events counts from their
+   * original deletion, so it can already be half as old as the deadline. Second, a deletion whose
+   * time is in the future has an unknown age, and is due immediately. To prevent these deletions
+   * from causing continuous rewrites, the rewrites of a database are spaced one eighth of the
+   * deadline apart. The spacing does not apply once a deletion has reached five eighths of the
+   * deadline.
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -168,7 +168,8 @@ final class StandbyReplay implements AutoCloseable {
       discardIfOverdue(data);
       // Switch only to a base backup that starts after the missing or corrupt segment, because an
       // older base backup would need that segment too. If there is no such backup, fail this step
-      // and keep the data, because the segment may still appear in a replicated bucket.
+      // and keep the data, because the segment may still appear, for example if the archive is a
+      // bucket to which another bucket is replicated with a delay.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
     }
@@ -195,9 +196,9 @@ final class StandbyReplay implements AutoCloseable {
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {
     triedBases.values().removeIf(since -> since.hasPassed(BASE_PAUSE));
     Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
-    // Prefer the base backup that was planned for the restore. A later base backup may have the
-    // same offset, but may be the corrupt backup that the operator is avoiding by choosing this
-    // time.
+    // Prefer the base backup that was planned for the restore. If nothing was written in between, a
+    // later base backup also leads to the goal. However, the operator may have chosen an earlier
+    // time precisely because that later backup is corrupt.
     var base =
         route
             .flatMap(it -> tail.baseFor(goal, firstSegment, isUntried.and(it.base()::equals)))

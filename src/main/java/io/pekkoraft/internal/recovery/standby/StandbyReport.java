@@ -17,8 +17,9 @@ import java.util.SortedSet;
  *     entities) that are assigned to the node
  * @param data the state with which the node could be promoted even if the archive were lost, or
  *     empty if the node has no complete state
- * @param offsetBound an upper bound for the offsets that the archived cluster has assigned in these
- *     groups. The bound holds as long as this report is recent
+ * @param offsetBound an upper bound for the offsets (positions in the order of all writes) that the
+ *     archived cluster has assigned in these groups. The new cluster assigns only higher offsets.
+ *     The bound holds until {@link #SILENCE} has elapsed after {@code time}
  * @param isFrozen true if the node has seen that a promotion is in progress, and therefore keeps
  *     {@code data} unchanged
  * @param time the time of the report, according to the node's wall clock

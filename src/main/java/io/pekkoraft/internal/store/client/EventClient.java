@@ -93,8 +93,9 @@ public interface EventClient {
           open.stream()
               .filter(it -> it.feed().minSlice() <= last && first <= it.feed().maxSlice())
               .toList();
-      // For NOW, also ask the groups that no position reads. The end offset of the result must
-      // cover all groups, because a later call may use it as the target for other positions.
+      // For NOW, also ask the groups that store no slice of these feeds. The end offset of the
+      // result must cover all groups, because the caller may pass it as upTo in a later call for
+      // other feeds.
       if (!own.isEmpty() || upTo == SourceBacklog.NOW) {
         answers.add(ask(new FindBacklog(first, own, upTo, mayBeStale), timeout));
       }
@@ -114,7 +115,8 @@ public interface EventClient {
    * Sweeps (physically removes) those deleted events of a persistence id that all projections have
    * processed, and reports whether any deleted data remains.
    *
-   * @param expiredTo the offset up to which deletions are swept without waiting for projections
+   * @param expiredTo an offset (position in the order of all writes). Deletions that were made at
+   *     or before this offset are swept without waiting for projections
    */
   default CompletionStage<Swept> sweep(String persistenceId, long expiredTo, Duration timeout) {
     return holds(/* mayBeStale= */ false, timeout)

@@ -125,8 +125,9 @@ public final class EventRouter implements EventClient {
    * placement table, which records where the groups run, because until then nothing has confirmed
    * the configured number of groups. It also requires that the verification of this node's Pekko
    * Cluster (see the class comment) is not pending. Holding requests in {@link #held} is not enough
-   * for that, because a request that arrives before this node has the placement table is passed to
-   * its client immediately, and waits there.
+   * for that, because the verification counts as pending only once this node has the placement
+   * table. A request that arrives earlier is passed to its {@link WriterClient} immediately, and
+   * waits there.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

@@ -50,7 +50,7 @@ final class ListReply {
       lastPart.complete(takePart());
     } else if (isNewPart) {
       // Send the part later, because the other writes of the same batch complete while the writer
-      // processes its current message, and can join this part.
+      // processes its current message, and their outcomes can then be added to this part.
       afterWriter.execute(this::sendPart);
     }
   }

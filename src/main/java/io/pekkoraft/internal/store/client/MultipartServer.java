@@ -59,8 +59,9 @@ final class MultipartServer {
     /**
      * Executes a complete request, and returns the reply or its last part.
      *
-     * @param reserve reserves memory for a value of the given size in bytes, and must be called
-     *     before the value is read. It throws {@link Overloaded} if no memory is free
+     * @param reserve reserves memory for a stored value of the given size in bytes, such as a
+     *     snapshot that the reply will contain. The handler must call it before reading the value.
+     *     It throws {@link Overloaded} if no memory is free
      * @param earlierParts sends a small part of the reply ahead of the returned result
      */
     CompletionStage<ByteString> handle(
@@ -119,8 +120,9 @@ final class MultipartServer {
       if (bytes <= PART_BYTES || isClosed) {
         return;
       }
-      // Do not apply the limit to a call that has already reserved memory. If calls were rejected
-      // halfway, two calls could starve each other.
+      // Do not apply the limit to a call that has already reserved memory. Otherwise two calls
+      // could each reserve a part of what they need, and repeatedly cause each other to be
+      // rejected.
       var limit = reservedBytes > 0 ? Long.MAX_VALUE : maxBytes;
       if (usedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) >= limit) {
         throw new Overloaded(

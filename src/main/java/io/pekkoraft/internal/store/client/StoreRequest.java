@@ -97,16 +97,15 @@ public final class StoreRequest<R> implements WriterClient.Message {
 
   /**
    * Returns true if the group's writer can return this failure even though it has stored an earlier
-   * attempt of the same request. There are two such cases:
+   * attempt of the same request. There are two such cases.
    *
-   * <ul>
-   *   <li>The writer rejects the request of a node that has been evicted from the cluster without
-   *       looking for earlier attempts.
-   *   <li>A deletion or a repair (a change that a tool makes to an entity's stored data) stores
-   *       nothing that identifies its request, so a retry can conflict with later writes. For
-   *       example, a cleanup deletes a cart, the reply is lost, and the customer saves a new cart.
-   *       The second attempt of the deletion then fails with a conflict.
-   * </ul>
+   * <p>First, if the sending node has been evicted (forced to leave the cluster), the writer
+   * rejects the request without checking whether an earlier attempt was stored.
+   *
+   * <p>Second, a deletion or a repair (a change that a tool makes to an entity's stored data)
+   * stores nothing that identifies its request, so a retry can conflict with later writes. For
+   * example, a cleanup deletes a cart, the reply is lost, and the customer saves a new cart. The
+   * second attempt of the deletion then fails with a conflict.
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {

@@ -39,8 +39,8 @@ final class WriterLink implements EventTransport {
   private final Optional<RaftNode> node;
 
   /**
-   * The executor that encodes and decodes large values. On the event loops, this work would delay
-   * the Raft peers.
+   * The executor that encodes and decodes large values. The calling threads also run the Raft
+   * peers, so this work would delay the peers there.
    */
   private final Executor executor;
 

@@ -58,8 +58,8 @@ public final class PluginSections {
 
   private void checkAll(ConfigObject parent, String prefix) {
     for (var key : new TreeSet<>(parent.keySet())) {
-      // Skip a block that has its own "pekko-raft" section. Such a block is the configuration of an
-      // actor system, and is checked when that system starts.
+      // Skip a block that has its own "pekko-raft" section. Such a block is the nested
+      // configuration of another actor system, and is checked when that system starts.
       if (parent.get(key) instanceof ConfigObject child && !child.containsKey("pekko-raft")) {
         var path = prefix + ConfigUtil.joinPath(key);
         if (definesPlugin(child, "") && !isLifted(path, child)) {

@@ -139,8 +139,9 @@ public final class RecoveryPrefetch {
 
   /**
    * Returns the highest sequence number of the persistence id if a page was prefetched for this
-   * actor, and otherwise empty. A prefetch that cannot be used for this call is dropped, because
-   * the replay that follows does not identify its actor and could otherwise use the wrong page.
+   * actor, and otherwise empty. A prefetch that cannot be used for this call is dropped. Pekko's
+   * next call, the replay, is matched by persistence id only (see {@link #takePage}), and could
+   * otherwise use a page that was prefetched for another recovery.
    */
   public synchronized Optional<Long> takeHighest(String id, ActorRef actor) {
     var prefetch = byId.get(id);

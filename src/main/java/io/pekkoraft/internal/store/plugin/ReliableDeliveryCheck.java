@@ -14,9 +14,9 @@ import java.util.List;
  * lost: the queue answers a retry only for the newest message, and the confirmation of that message
  * also removes the older messages from the queue.
  *
- * <p>A producer must therefore stop instead of retrying a write. It must also stop before the
- * journal gives up on that write and continues with the next write. The restarted producer then
- * delivers all stored messages.
+ * <p>A producer must therefore stop instead of retrying a write. The producer must also stop before
+ * the journal's timeout fails that write and the journal continues with the next write. The
+ * restarted producer then delivers all stored messages.
  */
 public final class ReliableDeliveryCheck {
   public static final List<String> QUEUES =

@@ -93,15 +93,16 @@ final class FeedCursor {
   private boolean isQueued;
 
   /**
-   * True if the buffer was dropped to free memory, and no fetch has been queued since. The cursor
-   * then does not read ahead, because that would only displace the pages of another reader.
+   * True if the node's {@link ReadBudget} made the cursor drop its buffer, and no fetch has been
+   * queued since. The cursor then does not read ahead, because the budget would only drop the
+   * buffers of another reader to make room.
    */
   private boolean wasDropped;
 
   /**
    * True if a page could still come from a deposed writer, and so contain events whose deletion was
    * acknowledged before the query started. In that case, the next fetch first reads the group's
-   * last offset linearizably.
+   * last offset linearizably; see {@link #requireWritesUpTo}.
    */
   private boolean mayReadStale;
 
@@ -110,8 +111,9 @@ final class FeedCursor {
 
   /**
    * True once the cursor has received a page. The cursor must fetch its first page itself instead
-   * of receiving it with a watch. Its own fetch takes {@link #mayReadStale} into account, and if
-   * the name of the feed is invalid, that fetch fails only this reader.
+   * of receiving it with a watch, for two reasons. Only its own fetch takes {@link #mayReadStale}
+   * into account. And if the name of the feed is invalid, its own fetch fails only this reader,
+   * whereas the watch is shared by all readers of the group.
    */
   private boolean hasReceivedPage;
 
@@ -125,9 +127,11 @@ final class FeedCursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    // A stale read may return deleted events, which does not matter to a projection, because
-    // deleted events are retained until it has processed them. The exception is a projection that
-    // starts below the offset up to which it must ignore entities that were removed as a whole.
+    // A read from a deposed writer may return events that have been deleted. That does not matter
+    // to a projection, which receives deleted events anyway until it has processed them. The
+    // exception is a projection that starts below removedTo. It must not receive the events of
+    // entities that an operator removed up to that offset, and a deposed writer may not know of the
+    // removal.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -353,12 +357,14 @@ final class FeedCursor {
    * offset {@code after}.
    *
    * <p>The requested page starts at that offset and not at {@link #readTo}, because the cursor's
-   * own fetch of the earlier entries may still be in flight. The group checks that the offset
-   * belongs to its history, which proves the same for all entries before the offset.
+   * own fetch of the earlier entries may still be in flight. The group rejects the request if it
+   * has lost the write at that offset, for example in a restore from a backup. If the group still
+   * has that write, it also has all earlier writes, so the cursor's own position needs no separate
+   * check.
    */
   FeedSubscription subscriptionAfter(long after) {
-    // Request half of the allowed size. The last page of a reply may start when the reply is just
-    // below this size, so a reply can be up to twice as large.
+    // Request half of the allowed size. The writer keeps adding the pages of subscriptions to a
+    // reply while the reply is below this size, so a reply can be up to twice as large.
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(
@@ -404,8 +410,8 @@ final class FeedCursor {
     // Reject a page from an outdated writer, because a deposed writer may be missing a deletion
     // that this cursor must see.
     var isRecent = page.end() >= changedTo;
-    // The group has checked its history only up to the start of the page, so the cursor must not
-    // have delivered a later offset.
+    // The group has confirmed only that it has not lost the writes up to the start of the page (see
+    // subscriptionAfter), so the cursor must not have delivered a later offset.
     var isSameHistory = lastDelivered <= after;
     var isUsable =
         skipsNothing && repeatsNothing && isRecent && isSameHistory && !reader.hasEnded();

@@ -15,9 +15,10 @@ import java.util.List;
  *     offset
  * @param numbers the sequence numbers to read. Used only for the feed of a single persistence id
  * @param after the offset after which the reader starts (exclusive)
- * @param seen an offset that the consumer has received earlier, or 0. The reader fails unless this
- *     offset was imported from another journal or belongs to the history of this store. A restore
- *     from a backup, for example, can remove an offset from the history
+ * @param seen an offset that the consumer has received earlier, or 0. The reader fails if the
+ *     offset comes from another cluster or belongs to a write that this store has lost, for example
+ *     in a restore from a backup. An offset that a migration imported from another journal is
+ *     always accepted
  * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
  *     false if the reader completes after the entries that already exist
  */
@@ -25,8 +26,8 @@ public record FeedQuery(
     List<Feed> feeds, SequenceRange numbers, long after, long seen, boolean isLive) {
   /**
    * The maximum number of feeds in one query. The number is limited because each feed needs a
-   * cursor in each event group (a Raft group that stores a share of the entities), and a projection
-   * records each feed as one of its sources.
+   * cursor in each event group (a Raft group that stores a share of the entities), and because a
+   * projection that runs the query stores a record for each feed.
    */
   public static final int MAX_FEEDS = 64;
 

@@ -125,8 +125,9 @@ public final class FeedReader {
   private boolean isPaused;
 
   /**
-   * The last offset of the writes that were reported for the current pause. The reader delivers the
-   * entries up to this offset even while it is paused.
+   * The highest last offset among the first reports of new writes that the groups have sent during
+   * the current pause. The reader delivers the entries up to this offset even while it is paused;
+   * see {@link #pauseAfterReportOf}.
    */
   private long dueTo;
 
@@ -247,8 +248,9 @@ public final class FeedReader {
             });
       }
     }
-    // Validate the offset that the consumer has seen. The fetch covers an empty range, so it only
-    // asks the group that assigned the offset whether the offset belongs to its history.
+    // Validate the offset that the consumer has seen. The fetch covers an empty range, so it
+    // returns no entries, but it fails if the group that should have assigned the offset has no
+    // record of it, for example after a restore from a backup.
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
@@ -346,9 +348,10 @@ public final class FeedReader {
   /**
    * Starts a pause after a group has reported new writes, if the consumer requests a pause.
    *
-   * <p>The first report from each group after a pause covers the writes that were made during that
-   * pause. The entries of that report are therefore delivered even if a report from another group
-   * has already started the next pause.
+   * <p>A report is a group's reply to the long poll of its {@link GroupWatch}. The first report
+   * from each group after a pause covers the writes that were made during that pause, which have
+   * already waited. The entries of that report are therefore delivered even if a report from
+   * another group has already started the next pause.
    */
   void pauseAfterReportOf(GroupWatch group) {
     if (pacing.isPresent() && !isPaused && !hasEnded) {
@@ -410,8 +413,8 @@ public final class FeedReader {
     behindSinceMillis = Math.min(behindSinceMillis, readers.host.currentTimeMillis());
     for (var cursor : cursors) {
       cursor.refill(cursor == next);
-      // Raise the watermark only as far as the pending entries require, because raising it may cost
-      // the group a write.
+      // Raise the watermark only as far as the pending entries require, because the group may have
+      // to commit a write through Raft before it can promise a higher watermark.
       if (cursor.group.watermark() < pendingTo) {
         cursor.group.raiseWatermark(pendingTo, this);
       }

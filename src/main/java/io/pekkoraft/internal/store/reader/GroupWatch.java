@@ -97,7 +97,8 @@ final class GroupWatch {
 
   /**
    * True if a live cursor was added after {@link #subscribing} was sent, and that watch would not
-   * report the writes to the new cursor's feed.
+   * report the writes to the new cursor's feed. That watch is then <em>superseded</em>: further
+   * watches are sent without waiting for its response.
    */
   private boolean isSuperseded;
 
@@ -168,8 +169,8 @@ final class GroupWatch {
    * paused.
    *
    * <p>A request cannot be canceled, and only one watch with subscriptions may be pending. Until a
-   * superseded watch has been answered, the watches that replace it therefore have no subscriptions
-   * and wait for any write.
+   * {@linkplain #isSuperseded superseded} watch has been answered, the watches that replace it
+   * therefore have no subscriptions and wait for any write.
    */
   private void awaitWrite() {
     isAwaitingWrite = !liveCursors.stream().allMatch(cursor -> cursor.reader.isPaused());
@@ -300,8 +301,8 @@ final class GroupWatch {
     }
     for (var reader : woken) {
       if (refilled.contains(reader)) {
-        // Advance the reader even if its consumer is not waiting, because advancing also enforces
-        // the memory budget.
+        // Advance the reader even if its consumer is not waiting. The new page uses memory, and
+        // advancing makes the ReadBudget drop buffers if its limit is exceeded.
         reader.advance();
       } else {
         reader.wake();

@@ -43,9 +43,10 @@ final class ReadBudget {
 
   /**
    * Returns the size limit, in bytes, of a chunk of entries that a consumer receives at a time,
-   * given the number of open readers. The consumer holds its chunk outside the budget, so chunks
-   * shrink as the number of readers grows. With few readers the chunks are large, because each
-   * chunk has to wait for a thread that is also used for writes.
+   * given the number of open readers. A delivered chunk no longer counts toward the budget, so
+   * chunks shrink as the number of readers grows. With few readers the chunks are large, because
+   * each chunk is a separate task of the {@link ReaderHost}, which has to wait for a thread that
+   * also serves writes.
    */
   long chunkBytes(int readers) {
     return Math.max(MIN_CHUNK_BYTES, Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / 8 / readers));

@@ -63,8 +63,9 @@ final class BatchRetention {
       checkpoints.stopRetaining();
       return true;
     }
-    // Apply the archive's limit only if no retained batch has been archived yet, because batches
-    // that only a checkpoint needs must not count against that limit.
+    // The size of the backlog shows how far the archive is behind only if none of its batches has
+    // been archived yet. Archived batches are retained only for a checkpoint, and must not count
+    // against the archive's limit.
     var isAllUnarchived = backlog.bytes() > 0 && !backlog.hasAnyThrough(archivedThrough);
     if (isAllUnarchived && backlog.bytes() > limits.archiveBytes()) {
       archivedThrough = lastBatch;

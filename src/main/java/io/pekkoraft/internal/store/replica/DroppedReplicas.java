@@ -20,10 +20,11 @@ import java.util.regex.Pattern;
  * <p>A replica normally records a pending erasure inside its database (see {@link ErasureMark}).
  * That record is lost when the database is removed, replaced by a copy from another node, or moved
  * to the {@link Quarantine}. However, the payloads can remain in the Raft write-ahead log, in
- * {@link Checkpoint}s or in the quarantine, which holds damaged databases. Later deletions never
- * reach those files. The same applies to the files of an unfinished copy. In each of these cases
- * this class therefore creates a <em>marker file</em>, which stays until an erasure pass (one run
- * of the erasure over all files of the node) has completed.
+ * {@link Checkpoint}s or in the quarantine, which holds damaged databases. The replica does not
+ * apply later deletions to those files. The same holds for the files that have been received for an
+ * {@link UnfinishedCopy}. In each of these cases this class therefore creates a <em>marker
+ * file</em>, which stays until an erasure pass (one run of the erasure over all files of the node)
+ * has completed.
  *
  * <p>A marker file is empty, so that it can be created even on a full disk. Its name contains the
  * three values of a {@link PendingErasure}, for example {@code
@@ -46,10 +47,10 @@ public final class DroppedReplicas {
   }
 
   /**
-   * Makes new marker files use the baseline time of the cluster clock (the time that a majority of
-   * the nodes confirms, without its jumps) when it is available, instead of this node's wall clock.
-   * If the wall clock were far behind, the erasure for a new marker file would be overdue
-   * immediately.
+   * Makes new marker files use the baseline time of the {@link ClusterClock} when it is available,
+   * instead of this node's wall clock. The baseline time is confirmed by a majority of the nodes,
+   * and does not follow jumps of their clocks. If this node's wall clock were far behind, a new
+   * marker file would appear old, and its erasure would be overdue immediately.
    */
   public void useTimeOf(ClusterClock clock) {
     baselineMicros = clock::baselineMicros;

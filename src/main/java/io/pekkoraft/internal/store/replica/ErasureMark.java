@@ -16,9 +16,9 @@ import java.util.Optional;
 final class ErasureMark {
   /**
    * The placeholder for the time of a deletion whose timestamp was not trusted (not confirmed by a
-   * majority of the nodes). The erasure treats this value like any other time in the future, such
-   * as a timestamp from a clock that was ahead: the age of the deletion is unknown, so the erasure
-   * does not wait for the usual deadline.
+   * majority of the nodes). The value is in the far future. The erasure treats it like any other
+   * time in the future, such as a timestamp from a clock that was ahead: the age of the deletion is
+   * unknown, so the erasure does not wait for the usual deadline.
    */
   private static final Instant UNKNOWN = Instant.ofEpochMilli(Long.MAX_VALUE);
 
@@ -60,7 +60,8 @@ final class ErasureMark {
   /**
    * Returns the mark that results from a deletion. An existing mark is replaced only if the
    * deletion is backdated ({@code age} is not zero) to a time that is not later than the mark. An
-   * {@link #UNKNOWN} mark is kept, because it makes the erasure due within minutes anyway.
+   * {@link #UNKNOWN} mark is kept, because with that mark the erasure already starts without
+   * waiting for the usual deadline.
    */
   private static Optional<Instant> moved(Optional<Instant> mark, Instant deletedAt, Duration age) {
     return mark.filter(it -> age.isZero() || it.equals(UNKNOWN) || it.isBefore(deletedAt))

@@ -54,8 +54,9 @@ final class HeldCheckpoints {
 
   /**
    * Registers the checkpoints that an earlier process has left on disk. A checkpoint without a
-   * valid manifest, such as an unfinished checkpoint or a checkpoint for a backup, is marked for
-   * deletion.
+   * valid manifest (the file that lists its files) is marked for deletion. This applies to an
+   * unfinished checkpoint, and to a checkpoint for a backup, whose manifest is never written to
+   * disk.
    */
   void load() {
     for (var id : directory.checkpointIds()) {

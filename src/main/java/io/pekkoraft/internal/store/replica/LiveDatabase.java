@@ -14,8 +14,8 @@ import java.util.function.Function;
  *
  * <p>This class decides which exceptions are fatal for the database. A failed write, flush or
  * compaction is fatal because writes may have been lost, and so is corrupt data. Such an exception
- * fails the {@link FailureLatch}, which stops the peer. Other failures, such as an I/O error during
- * a read, leave the database open.
+ * fails the {@link FailureLatch}, which stops the replica's Raft peer. Other failures, such as an
+ * I/O error during a read, leave the database open.
  *
  * <p>This class is thread-safe, but only a thread that holds the replica's lock may use {@link
  * #database}.

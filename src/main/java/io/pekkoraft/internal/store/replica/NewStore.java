@@ -49,8 +49,9 @@ public final class NewStore implements AutoCloseable {
     try {
       database.release(Long.MAX_VALUE);
       if (database.record().equals(StoredReplica.NONE)) {
-        // Write and flush the replica record first. An ingested table file is durable immediately,
-        // and a database with data but no record is considered corrupt.
+        // Write and flush the StoredReplica record before any data is added. TableLoader adds data
+        // as whole table files, which are durable immediately, and a database with data but no
+        // record is considered corrupt.
         database.replace(StoredReplica.NONE);
         flush();
       }
@@ -72,7 +73,10 @@ public final class NewStore implements AutoCloseable {
     return database.record();
   }
 
-  /** Applies the mutations atomically, without changing the recorded batch position. */
+  /**
+   * Applies the mutations atomically, without changing the {@link BatchPosition} that the database
+   * has recorded.
+   */
   public synchronized void write(Mutations mutations) {
     write(mutations, stored().position());
   }

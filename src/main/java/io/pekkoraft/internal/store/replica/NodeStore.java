@@ -153,7 +153,7 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Returns true if the data outlives the actor system. Returns false for a temporary store, which
-   * is used together with an in-memory journal.
+   * is used when the Raft log is kept in memory, as in tests.
    */
   public boolean hasFiles() {
     return !isTemporary;
@@ -232,8 +232,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Estimates the number of bytes that the scrub's throttle counts for one full pass, in which the
-   * scrub verifies all files and compares the data between replicas. This method blocks.
+   * Estimates the work of one full pass of the scrub, in the bytes that count toward the scrub's
+   * rate limit. A pass reads all files once to verify their checksums, and reads the data of each
+   * compared replica, for which each key adds {@link PinnedHandle#KEY_COST}. This method blocks.
    *
    * @param compared the number of replicas of each group whose data is compared
    */
@@ -268,9 +269,10 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Durably replaces the saved position of the scrub. If the new position cannot be written, for
-   * example because the disk is full, the old position is deleted, because it may contain a deleted
-   * key that must be erased. This method blocks.
+   * Durably replaces the saved position of the scrub, from which the scrub resumes after a restart.
+   * If the new position cannot be written, for example because the disk is full, the old position
+   * is deleted. A position can contain a key of the data, and that key must not stay on disk after
+   * it has been deleted and erased. This method blocks.
    */
   public void saveScrubPosition(byte[] content) {
     try {

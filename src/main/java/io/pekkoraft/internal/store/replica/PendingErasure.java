@@ -11,11 +11,12 @@ import java.util.List;
  * ErasureMark} of each replica with the marker files of {@link DroppedReplicas}.
  *
  * @param since the time of the oldest known deletion that has not been erased
- * @param latestMark the latest time in any of the combined marks. If this time is in the future,
- *     the age of at least one deletion is unknown
+ * @param latestMark the latest time in any of the combined erasure marks and marker files. If this
+ *     time is in the future, it comes from a wrong or untrusted clock, so the age of at least one
+ *     deletion is unknown
  * @param hasDroppedReplica true if the database of a replica was removed, replaced by a copy from
- *     another node, or quarantined. That database may have missed deletions that are older than
- *     {@code since}
+ *     another node, or quarantined. That database may not have applied all deletions of its group,
+ *     so the node's files may contain data that the group deleted before {@code since}
  */
 public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {
   static PendingErasure at(Instant deletion) {

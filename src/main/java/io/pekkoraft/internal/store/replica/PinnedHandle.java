@@ -121,8 +121,8 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Returns true if the data was copied from another replica and has not yet been confirmed by the
-   * scrub. See {@link StoredReplica#isCopy}.
+   * Returns true if the data was copied from another replica, and the scrub has not yet checked it
+   * and found it correct. See {@link StoredReplica#isCopy}.
    */
   public boolean isCopy() {
     return handle.stored().isCopy();
@@ -150,8 +150,9 @@ public final class PinnedHandle implements AutoCloseable {
 
   /**
    * Records a batch that the replica is storing. The batch is ignored if it comes from another
-   * replica or from another run of the peer, if it does not directly follow the last recorded
-   * batch, or if {@link #MAX_RECORDED_BYTES} has been reached.
+   * replica or from another {@link ReplicaBinding} because the replica's peer has restarted, if it
+   * does not directly follow the last recorded batch, or if {@link #MAX_RECORDED_BYTES} has been
+   * reached.
    */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source

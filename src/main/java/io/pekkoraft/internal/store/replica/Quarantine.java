@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When a replica finds that its database is damaged, it renames the database's directory and
  * continues with an empty database. The peer keeps its Raft log and its votes, detects that the
- * data covered by its snapshot is missing, and copies the data from another node. The damaged files
- * are not deleted at that point, because the other replicas may be damaged too. They are deleted
- * later, once the group has a quorum of healthy replicas.
+ * empty database lacks the writes that its Raft snapshot covers, and copies the data from another
+ * node. The damaged files are not deleted at that point, because the other replicas may be damaged
+ * too. They are deleted later, once the group has a quorum of healthy replicas.
  *
  * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
  * that its data differs from the majority of the replicas. Such a database has valid checksums and

@@ -103,8 +103,9 @@ public final class Replica implements ReplicaStore {
   /**
    * The resources that all replicas of a node share.
    *
-   * @param onDropped records a pending erasure for data that is leaving, or is not yet part of, a
-   *     replica's current database. See {@link DroppedReplicas#add}
+   * @param onDropped records that the node's files must later be cleared of deleted data, because a
+   *     database is being discarded or quarantined, or because a copy from another node is
+   *     starting. See {@link DroppedReplicas#add}
    */
   record Shared(
       StoreFiles files,
@@ -205,8 +206,9 @@ public final class Replica implements ReplicaStore {
     files.claim(node.directory());
     directory.cleanUp();
     if (openedUnder.isEmpty()) {
-      // Load the checkpoints before any batch is stored, because the batches that are replayed from
-      // the Raft log must be retained for these checkpoints.
+      // Load the checkpoints before any batch is stored. The receiver of a checkpoint needs all
+      // later batches to catch up, so the batches that are replayed from the Raft log must be
+      // retained too.
       checkpoints.load();
       copy = UnfinishedCopy.load(files, directory.copy());
     }
@@ -218,8 +220,9 @@ public final class Replica implements ReplicaStore {
       var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
-        // Forget the source of the last copy. The damage may have come from that source, so the
-        // next copy must not resume from it.
+        // No copy is being received, so the copy directory holds at most the manifest of the
+        // checkpoint from which this database was copied. Delete that manifest. The damage may have
+        // come from that checkpoint, so the next copy must not resume from it.
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }
@@ -275,7 +278,8 @@ public final class Replica implements ReplicaStore {
   ReplicaBinding attach() {
     var created =
         new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
-    // Reset the last stored batch, because a reopened database has lost its unflushed batches.
+    // Reset the last stored batch, because the database may be reopened after a failure, and then
+    // lacks the batches that had not been flushed.
     waiters.stored(0);
     binding = Optional.of(created);
     node.limits().add(name());
@@ -408,8 +412,9 @@ public final class Replica implements ReplicaStore {
 
   /** Makes all batches that the peer has applied durable. */
   public void flush() {
-    // It is safe to skip the flush if the database is replaced in the meantime, because the
-    // database that replaces it is newer and already durable.
+    // The flush runs without the lock, so a copy from another node may replace the database in the
+    // meantime, and the flush is then skipped. That is safe, because the copy is newer and already
+    // durable.
     locked(this::upToDate).ifPresent(it -> it.persist(StorageEngine::flush));
   }
 
@@ -533,7 +538,8 @@ public final class Replica implements ReplicaStore {
   /**
    * Deletes the retained batches that the archive (the continuous backup) has stored, unless a
    * checkpoint still needs them. If {@code archived} has no position for this replica's group, no
-   * batch counts as archived, because the group may be new.
+   * batch counts as archived, because the group may be new, for example after a loss of quorum, and
+   * the archive may not have stored any of its batches yet.
    */
   void releaseArchived(List<BatchPosition> archived) {
     runLocked(
@@ -625,8 +631,10 @@ public final class Replica implements ReplicaStore {
     return locked(
         () -> {
           binding().requireOwnGroup(checkpoint);
-          // Record a pending erasure only for a new copy. A resumed copy still has its marker file,
-          // because an erasure discards the copy before it deletes that file.
+          // The received files may contain data that the group deletes later, so the node must
+          // schedule an erasure for them, which DroppedReplicas records in a marker file. Do this
+          // only for a new copy. A resumed copy still has its marker file, because an erasure
+          // discards the copy before it deletes that file.
           if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
             node.onDropped()
                 .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
@@ -811,7 +819,8 @@ public final class Replica implements ReplicaStore {
    * current one.
    *
    * @param isOutvoted true if the reason is that the data differs from the majority of the
-   *     replicas. The files then stay in the {@link Quarantine} until they are released
+   *     replicas. The files then stay in the {@link Quarantine} until an operator or an erasure
+   *     releases them for deletion
    */
   public void markDamaged(long databaseNumber, String reason, boolean isOutvoted) {
     runLocked(
@@ -896,8 +905,8 @@ public final class Replica implements ReplicaStore {
    * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
    * keeps the old table files, so compacting would only double the disk usage.
    *
-   * @param isUrgent true to compact also for deletions that may have been made before the database
-   *     was opened
+   * @param isUrgent true to compact even if no key has been deleted since the database was opened,
+   *     because it may contain deleted keys from before
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =

@@ -187,9 +187,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
    * Returns the reason why the database must be marked as damaged if its data differs from the
    * peer's log, or empty otherwise.
    *
-   * <p>The result is also empty if the peer has not been started. This is the case while a
-   * loss-of-quorum recovery rebuilds a group from the replica. The data is then kept, because it
-   * may be the last copy.
+   * <p>The result is also empty if the peer has not been started. This is the case during a
+   * loss-of-quorum recovery, in which an operator creates a new group from this surviving replica.
+   * The data is then kept, because it may be the last copy.
    */
   Optional<String> divergence() {
     return divergence.filter(problem -> !group.equals(GroupId.NONE));

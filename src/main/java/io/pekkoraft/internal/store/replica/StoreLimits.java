@@ -11,13 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>A batch is an atomic set of puts and deletes, and is queued until it has been written to the
  * replica's database. A replica also retains batches until the archive (the continuous backup) has
  * stored them, and while the receiver of a {@link Checkpoint} (a copy of the database's files)
- * needs them to catch up. This class is thread-safe.
+ * needs them to catch up. The <em>spare</em> disk space is the free space above the setting {@code
+ * min-free-space}. This class is thread-safe.
  */
 final class StoreLimits {
   /**
    * The number of bytes of batches that a replica may retain for its checkpoints even if the disk
-   * has no spare space. This space is taken from the disk's reserve, so that the replicas of a
-   * nearly full node can still be copied to other nodes.
+   * has no spare space. This space is taken from the disk's reserve ({@code min-free-space}), so
+   * that the replicas of a nearly full node can still be copied to other nodes.
    */
   private static final long MIN_CHECKPOINT_BACKLOG_BYTES = 64 << 20;
 

@@ -38,9 +38,10 @@ public final class StoreRuntime {
   private static final long RECLAIM_INTERVAL_MILLIS = 1000;
 
   /**
-   * How long applied batches accumulate before they are written to the database together. This
-   * delay does not slow down any response, because the Raft log has already made the batches
-   * durable, and a reader that needs them writes them itself.
+   * How long the batches of puts and deletes that a peer has applied accumulate in memory before
+   * they are written to the database together. This delay does not slow down any response, because
+   * the Raft log has already made the batches durable, and a reader that needs the batches writes
+   * them to the database itself.
    */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -52,8 +53,8 @@ public final class StoreRuntime {
 
   private StoreRuntime(ActorSystem<?> system) {
     this.system = system;
-    // With an in-memory journal, use a temporary directory, because the store's data must not
-    // outlive the Raft log.
+    // If the Raft log is kept in an in-memory journal, as in tests, use a temporary directory,
+    // because the store's data must not outlive that log.
     this.isTemporary =
         TestPlugins.JOURNALS_IN_MEMORY.contains(
             PeerSettings.create(system).wal().journalPluginId());

@@ -77,7 +77,7 @@ final class EmptyRanges {
 
   /**
    * A key range that is watched, and possibly proven to be empty. A put into the range shrinks it
-   * to the part that its scan passes before reaching the new key.
+   * to the part that comes before the new key, in the direction of the scan that created the range.
    */
   static final class Range {
     private Span span;
@@ -212,8 +212,8 @@ final class EmptyRanges {
   /**
    * Merges the two adjacent proven ranges that precede a newly proven range, if they exist. Without
    * merging, a growing run of tombstones would become a long chain of ranges. The newest range is
-   * not merged, because scans with a slightly older snapshot could then not use any part of the
-   * merged range.
+   * not merged, because a merged range takes the newer of its two proofs. A scan whose snapshot is
+   * slightly older than the newest proof could then not skip any part of the merged range.
    */
   private void joinPredecessors(Range newest) {
     var second = provenPredecessor(newest);

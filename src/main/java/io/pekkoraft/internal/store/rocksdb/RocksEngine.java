@@ -233,8 +233,8 @@ final class RocksEngine implements StorageEngine {
   public void compact(KeySpace space) {
     // For the key space of retained batches (recent writes that are kept for backups and copies),
     // force a rewrite of the last level too. Deleted batches can remain there if a read handle
-    // needed them during an earlier compaction. Newer keys never overlap them, so an ordinary
-    // compaction would not rewrite those files.
+    // needed them during an earlier compaction. The keys are ascending batch numbers, so newer
+    // files never overlap those files, and an ordinary compaction would not rewrite them.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
@@ -282,10 +282,10 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * Makes RocksDB delete the files that it no longer needs. If a lookup was the last user of a
-   * replaced table file, RocksDB normally deletes the file only after the next flush or compaction,
-   * which never happens on an idle node. Disabling and re-enabling file deletions makes RocksDB
-   * look for obsolete files immediately.
+   * Makes RocksDB delete the files that it no longer needs. If a compaction has replaced a table
+   * file while a point lookup was still using it, RocksDB normally deletes the file only after the
+   * next flush or compaction, which never happens on an idle node. Disabling and re-enabling file
+   * deletions makes RocksDB look for obsolete files immediately.
    *
    * @return the files that the database still uses
    */

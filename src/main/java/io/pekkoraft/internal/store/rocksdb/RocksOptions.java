@@ -108,7 +108,8 @@ final class RocksOptions implements AutoCloseable {
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
     // Enable insert hints, so that each insert into the write buffer starts its search at the
-    // previous insert with the same first four bytes (key space, kind of key, and slice).
+    // previous insert with the same first four bytes. In the event store's keys, these bytes are
+    // the key space, the kind of key, and the Pekko slice of the entity.
     var hints = new Properties();
     hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.4");
     database =
@@ -120,8 +121,9 @@ final class RocksOptions implements AutoCloseable {
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setWriteBufferManager(memory.buffers)
             .setWriteBufferSize(share.bufferBytes())
-            // Use small arena blocks, because even an idle database is charged for one block, which
-            // is 1 MiB by default.
+            // Use small arena blocks, because even an idle database allocates one block, which
+            // counts toward the memory limit that all databases of the node share. The default
+            // block size is 1 MiB.
             .setArenaBlockSize(64 * 1024)
             .setMaxWriteBufferNumber(3)
             // Disable concurrent inserts, because RocksDB does not use the insert hints for them.
@@ -131,12 +133,13 @@ final class RocksOptions implements AutoCloseable {
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
-            // Let 8 files accumulate in level 0. Each Raft snapshot flushes a small file, and this
-            // way more of these files share the cost of one compaction.
+            // Let 8 files accumulate in level 0. The database is flushed for each Raft snapshot,
+            // which creates a small file, and this way more of these files share the cost of one
+            // compaction.
             .setLevel0FileNumCompactionTrigger(8)
             .setTargetFileSizeBase(FILE_BYTES)
-            // Limit the size of a compaction, because its output must fit into the reserved space
-            // of a disk that is nearly full.
+            // Limit the size of a compaction, because on a nearly full disk its output must fit
+            // into the space that the setting min-free-space keeps free.
             .setMaxBytesForLevelBase(4 * FILE_BYTES)
             .setMaxCompactionBytes(8 * FILE_BYTES)
             .setAllowFAllocate(false)
@@ -147,7 +150,7 @@ final class RocksOptions implements AutoCloseable {
             // with the number of its files.
             .setMaxOpenFiles(share.openFiles())
             // Use only 16 shards for the table cache, because each shard keeps at least one table
-            // open.
+            // open, so more shards could exceed the limit on open files.
             .setTableCacheNumshardbits(4)
             .setSkipStatsUpdateOnDbOpen(true)
             .setMaxManifestFileSize(MANIFEST_BYTES)
@@ -160,9 +163,9 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /**
-   * Applies the current {@link SharedMemory.Share} to the database, if the share has changed
-   * because the node has opened or closed other databases. Only one thread at a time may call this
-   * method.
+   * Applies the current {@link SharedMemory.Share}, which is this database's part of the node's
+   * write buffers and open files, if the share has changed because the node has opened or closed
+   * other databases. Only one thread at a time may call this method.
    */
   void adaptShare(RocksDB db) throws RocksDBException {
     var current = memory.share();

@@ -17,8 +17,9 @@ import org.rocksdb.SstFileWriter;
 final class TableFile {
   /**
    * The suffix of the file name. RocksDB deletes files with this suffix when it opens a database.
-   * Under any other name, a file left behind by a crash would remain on disk, and the erasure of
-   * deleted data would miss it.
+   * Under any other name, a file left behind by a crash would remain on disk. It would then keep
+   * copies of data that is deleted later, although the node must remove the bytes of deleted data
+   * from all its files.
    */
   private static final String SUFFIX = ".trash";
 
@@ -53,8 +54,8 @@ final class TableFile {
         reader.open(path.toString());
         reader.verifyChecksum();
       } catch (RocksDBException e) {
-        // Drop the status code, so that the database is not marked as damaged. Only this new file
-        // is affected.
+        // Drop the status code, because an exception with RocksDB's code for corruption marks the
+        // whole database as damaged. Only this new file is affected.
         throw new RocksDBException(e.getMessage());
       }
     }

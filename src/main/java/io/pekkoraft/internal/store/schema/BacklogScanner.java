@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 final class BacklogScanner {
   /**
    * The maximum number of index entries that one search skips because they belong to slices outside
-   * the feed.
+   * the feed. A feed covers only a range of Pekko's slices, whereas the index has the entries of
+   * all slices of the group.
    */
   static final int MAX_ENTRIES = 16_384;
 

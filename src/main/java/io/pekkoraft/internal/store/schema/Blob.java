@@ -65,8 +65,8 @@ public record Blob(Payload inline, int slice, long number, int pieces) {
       return inline;
     }
     var keys = pieceKeys();
-    // Read the last piece first, because it determines the total size. The memory can then be
-    // reserved before the other pieces are read.
+    // Read the last piece first, because it determines the total size. A handle that limits the
+    // memory of reads can then reject the read, in reserve(), before the other pieces are loaded.
     var last = piece(keys.get(pieces - 1), handle);
     var size = (pieces - 1) * PIECE_BYTES + last.length;
     handle.reserve(size);

@@ -37,14 +37,19 @@ import java.util.function.Predicate;
  * <p>Each mark is stored under two keys. Readers use {@link Keys#sweptEvent}, which is ordered by
  * topic and offset, so that a single seek can check a page of a feed (the entries that one query
  * reads) for gaps. The other key, {@link Keys#deletionMark}, lets the next sweep in the slice find
- * and replace the mark. If two ids of a slice are swept at the same time, an extra key of the first
- * kind is left over. That is harmless, because the key still describes an event that was removed.
+ * and replace the mark. If two ids of a slice are swept at the same time, both sweeps replace the
+ * same old mark, and neither sees the other's new mark. An extra key of the first kind is then left
+ * over. That is harmless, because the key still describes an event that was removed.
  *
- * <p>Events that were deleted by an {@link EntityRemoval} are recorded in {@link RemovalMarks}
- * instead. {@link #hasGap} and {@link #find} check both kinds of marks.
+ * <p>If a whole entity is deleted by the command {@code delete-entity} or {@code erase} (an {@link
+ * EntityRemoval}), its events are recorded in {@link RemovalMarks} instead. {@link #hasGap} and
+ * {@link #find} check both kinds of marks.
  */
 final class DeletionMarks {
-  /** The approximate number of bytes that one mark adds to a batch. */
+  /**
+   * The approximate number of bytes that one mark adds to the sweep's batch of writes, which must
+   * fit into one Raft command.
+   */
   private static final int BYTES_PER_MARK = 80;
 
   /**
@@ -183,8 +188,9 @@ final class DeletionMarks {
   }
 
   /**
-   * Visits the last swept event of each {@link EntityRemoval} for a topic, if the projection needs
-   * that event. Stops when the visitor returns false.
+   * Visits, for each {@link EntityRemoval}, the last of its swept events that has the given topic.
+   * Events that the projection does not need are omitted. The scan stops when the visitor returns
+   * false.
    */
   private static void scanRemoved(
       NeededEvents needed, int topic, ReadHandle handle, Predicate<SweptEvent> visitor) {

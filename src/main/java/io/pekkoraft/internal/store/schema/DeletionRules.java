@@ -61,7 +61,11 @@ final class DeletionRules {
   private final DeletionMarks deleted;
   private final boolean isMarked;
 
-  /** The stored removals of the id, followed by the removal that this request adds, if any. */
+  /**
+   * The id's stored {@link EntityRemoval}s, followed by the one that this request adds, if any. A
+   * removal is a deletion of the whole entity after which new projections must ignore all its
+   * events.
+   */
   private final List<EntityRemoval> removals;
 
   /** For each removal, the marks for those of its events that this batch sweeps. */
@@ -118,9 +122,10 @@ final class DeletionRules {
   RequestDecision<?> prune(Prune request) {
     var snapshots = request.snapshots();
     if (RepairFence.isOutdated(request, handle)) {
-      // The request is older than the entity's last repair. Accept it only if it looks like a retry
-      // whose first attempt has deleted the snapshots and thereby raised the repair fence (the
-      // stored offset of the last repair, see RepairFence).
+      // The sender read the entity before its last repair, whose offset RepairFence stores.
+      // Deleting the newest snapshot counts as a repair, so the request may be the retry of an
+      // attempt that has succeeded. Accept it only in that case, in which the selected snapshots
+      // are gone.
       requireUnchanged(
           snapshots.isPresent() && !SnapshotRules.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
@@ -136,8 +141,9 @@ final class DeletionRules {
 
   /**
    * Decides the deletion of snapshots for a {@code Prune} request. Only the deletion of the newest
-   * snapshot changes what the entity recovers, so only that case raises the {@link RepairFence}
-   * against a running actor with outdated state.
+   * snapshot changes what the entity recovers. Only that case therefore raises the {@link
+   * RepairFence}, which rejects later snapshots and deletions from an actor that has recovered
+   * before this request.
    */
   private RequestDecision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
     var deletion = SnapshotRules.delete(new DeleteSnapshots(id, criteria), handle);
@@ -149,9 +155,10 @@ final class DeletionRules {
   }
 
   /**
-   * Wraps a deletion so that it also raises the {@link RepairFence}. The fence is raised only in
-   * the request's last batch, because it would otherwise reject the request when that is executed
-   * again for its remaining batches.
+   * Wraps a deletion so that it also raises the {@link RepairFence}, which then rejects the
+   * requests that were prepared before the deletion. A request that needs several batches is
+   * executed once for each batch. The fence is raised only in the last batch, because it would
+   * otherwise reject the next execution of this same request.
    */
   private RequestDecision<Done> asRepair(RequestDecision<Done> deletion) {
     return change -> {
@@ -233,8 +240,9 @@ final class DeletionRules {
       }
       write(change);
       if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
-        // Raise the repair fence too. The tombstone alone would not reject a snapshot from an
-        // outdated actor whose sequence number has reached that of the tombstone.
+        // Raise the repair fence too, so that snapshots from an actor that has recovered before
+        // this deletion are rejected. The tombstone rejects only snapshots with a lower sequence
+        // number than its own, and the actor may have reached that number.
         RepairFence.raise(keys, change);
       }
       return head.highest();
@@ -247,8 +255,8 @@ final class DeletionRules {
    * earlier attempt of the request has reset it.
    */
   RequestDecision<Done> reset(ResetNumbers request) {
-    // Sweep the remaining keys first, because only the numbers in the head record hide them from
-    // readers.
+    // Sweep the remaining keys first. Only the numbers in the head record hide them from readers,
+    // so resetting these numbers would make the keys visible again.
     if (isMarked || request.sequenceNr() > 0 && !held.steps().isEmpty()) {
       var sweep = sweep();
       if (kept.isPresent() && request.sequenceNr() > 0) {
@@ -324,8 +332,8 @@ final class DeletionRules {
    */
   private void erase(Optional<DurableStateRules.Stored> state, boolean isRemoval) {
     // Offer the id's index entry and the state's dependent keys first. No later sweep would find
-    // these keys, so this batch must delete them, and only the first record offered is certain to
-    // be accepted.
+    // these keys, so this batch must delete them. KeysToDelete always accepts the first offer, but
+    // rejects later offers once the batch is full.
     garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(SnapshotRules.newestSequenceNr(keys, handle));
     if (isRemoval) {
@@ -349,8 +357,10 @@ final class DeletionRules {
 
   private boolean collectEvent(byte[] key, byte[] value) {
     var event = EventRules.Stored.decode(value);
-    // If no earlier deletion covers the event, the current request is deleting it. Use the maximum
-    // offset in that case, because this deletion follows all others.
+    // Find the offset of the write that deleted the event, which determines how long the event is
+    // retained for projections. If no earlier deletion covers the event, the current request is
+    // deleting it. That request has no offset yet, so use the maximum offset, which follows all
+    // others.
     var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
     if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
       kept = Optional.of(event);
@@ -439,8 +449,8 @@ final class DeletionRules {
     writeHeldEvents(change);
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);
-      // Delete the mark only if it exists, because every page of a feed would have to skip the
-      // needless RocksDB tombstone.
+      // Delete the mark only if it exists. Queries scan the range of the sweep marks for each page
+      // of events (see FeedScan), and would have to skip the needless RocksDB tombstone each time.
     } else if (isMarked) {
       change.delete(keys.sweepMark());
     }

@@ -115,8 +115,8 @@ final class DurableStateRules {
     var persistenceId = request.persistenceId();
     var state = request.state();
     var old = read(persistenceId, head, handle);
-    // If the same write is already stored, this request is a retry after a lost reply, and succeeds
-    // without a change.
+    // Each write has its own write id. If the stored revision has the same id, this request is a
+    // retry after a lost reply, and succeeds without a change.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
@@ -138,8 +138,8 @@ final class DurableStateRules {
       // each index, at the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
-      // A migration also copies the tombstones of deleted entities. Such a tombstone must not mark
-      // the entity as existing.
+      // A migration from another store, which is recognized by its imported offset, also copies the
+      // tombstones of deleted entities. Such a tombstone must not mark the entity as existing.
       var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
       var next = isCopiedTombstone ? head : head.existing();
       change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));
@@ -152,7 +152,8 @@ final class DurableStateRules {
    * exactly one higher.
    *
    * <p>A state may also reuse the revision of a deletion that was written by the same actor system,
-   * because Pekko 1.7 reuses that revision if the next command was stashed. See {@code
+   * which the upper 32 bits of the write id identify. This is needed because Pekko 1.7 reuses the
+   * revision of a deletion if the actor's next command was stashed. See {@code
    * findings/pekko-durable-state-reuses-revision.sh}.
    */
   private static boolean follows(StateRecord state, Stored old) {

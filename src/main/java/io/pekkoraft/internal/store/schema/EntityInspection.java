@@ -42,8 +42,10 @@ final class EntityInspection {
 
   /**
    * Returns a string that changes when the entity gets a new event, newest snapshot or durable
-   * state, or is repaired. The string includes an offset, which distinguishes two histories that
-   * have reached the same sequence number before and after a reset.
+   * state, or is repaired (see {@link RepairFence}). An operator can reset the sequence number of a
+   * deleted entity to 0, so an old and a new history may reach the same number. To distinguish
+   * them, the string includes the offset of the entity's first event or of its last repair,
+   * whichever is later.
    */
   String version() {
     var snapshot =

@@ -9,8 +9,9 @@ import java.util.Optional;
 
 /**
  * The record of a <em>removal</em>, which is the deletion of a whole entity by the command {@code
- * delete-entity} or {@code erase}. The record is stored until the background sweep has removed the
- * keys of all the entity's events.
+ * delete-entity} or {@code erase}. Deleted events are at first only hidden, and a background
+ * <em>sweep</em> drops their keys later. The record is stored until all the entity's events have
+ * been swept.
  *
  * <p>The keys of deleted events are not swept at once if a projection has yet to process the
  * events. However, a projection that starts after a removal must not receive any of the entity's
@@ -21,8 +22,10 @@ import java.util.Optional;
  * only to the other projections.
  *
  * @param after the events up to this sequence number had already been deleted before the removal,
- *     for example by retention. They are recorded in ordinary {@link DeletionMarks}
- * @param tombstone the sequence number that the removal has consumed
+ *     for example by Pekko's retention after a snapshot. They are recorded in ordinary {@link
+ *     DeletionMarks}
+ * @param tombstone the sequence number that the removal has consumed, which is above those of all
+ *     the entity's events
  * @param at the offset of the write that removed the entity, or {@link #UNWRITTEN}
  */
 record EntityRemoval(long after, long tombstone, long at) {

@@ -161,9 +161,10 @@ final class EventRules {
 
   /**
    * Returns an upper bound for the size of the mutations that store an event, not counting the
-   * bytes of its payload. The bound includes the keys of the payload's pieces, because a single
-   * batch must be able to delete the event. Numbers that are not known yet are measured as -1,
-   * which has the longest encoding.
+   * bytes of its payload. A large payload is stored in pieces (see {@link Blob}). The bound
+   * includes the keys of these pieces, because a single batch must be able to delete the event
+   * together with them. Numbers that are not known yet are measured as -1, which has the longest
+   * encoding.
    */
   private static int maxBytes(String id, Keys keys, EventRecord event) {
     var pieces = Blob.piecesOf(event.payload());
@@ -182,9 +183,9 @@ final class EventRules {
       MutationBuilder change,
       BiFunction<Integer, Supplier<Mutations>, StagedKeys.Part> toPart) {
     var id = request.persistenceId();
-    // Check the highest sequence number that the caller expects. Sequence numbers may be skipped,
-    // so only this check can reveal that the store has lost events that it had acknowledged to the
-    // caller.
+    // Check the highest sequence number that the caller expects. An append may leave sequence
+    // numbers unused, so a jump in the numbers is no error by itself. Only this check can therefore
+    // reveal that the store has lost events that it had acknowledged to the caller.
     if (request.expectedSequenceNr() != Append.ANY) {
       head.requireHighest(id, request.expectedSequenceNr());
     }

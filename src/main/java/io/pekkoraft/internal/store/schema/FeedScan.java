@@ -41,12 +41,15 @@ final class FeedScan {
    */
   static final int MAX_INDEX_ENTRIES = 512;
 
-  /** The maximum number of entries of hidden events that one page skips for each index name. */
+  /**
+   * The maximum number of entries of hidden events that one page skips for each name in the {@link
+   * FeedIndex}, such as a tag or an entity type.
+   */
   static final int MAX_HIDDEN_ENTRIES = 16_384;
 
   /**
-   * The cost of a hidden entry for which an id's head record must be read first, counted toward
-   * {@link #MAX_HIDDEN_ENTRIES}.
+   * The number of entries that one hidden entry counts as, toward {@link #MAX_HIDDEN_ENTRIES}, if
+   * the {@link EntityHead} of its id has to be read first.
    */
   private static final int ENTRIES_PER_HEAD = 16;
 
@@ -63,8 +66,9 @@ final class FeedScan {
   private static final int MAX_LOOKUPS = 64;
 
   /**
-   * The maximum number of deleted marks that {@link #mayHave} skips. If there are more, the method
-   * assumes that a mark exists.
+   * The maximum number of deleted marks that {@link #mayHave} skips. RocksDB has to step over each
+   * deleted key until a compaction drops it. If there are more deleted marks, the method assumes
+   * that a mark exists.
    */
   private static final int MAX_DELETED_MARKS = 256;
 
@@ -244,9 +248,10 @@ final class FeedScan {
   }
 
   /**
-   * Returns true if the reader must not see an event. This applies to an event of an unfinished
-   * write, to a deleted event unless the reader is a projection, and to an event of a removed
-   * entity that the reading projection ignores (see {@link EntityRemoval}).
+   * Returns true if the reader must not see an event. This applies to an event of a large write
+   * that is only partly stored (see {@link StagedKeys}), and to a deleted event unless the reader
+   * is a projection. It also applies to an event of an entity that was removed as a whole before
+   * the reading projection started (see {@link EntityRemoval}).
    */
   private boolean isHidden(Reference reference) {
     return reference.number() > headOf(reference).highest()
@@ -323,8 +328,9 @@ final class FeedScan {
       return Optional.of(
           Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
-    // A missing record is an error only if the event should be visible. If an event was already
-    // missing when it was deleted, its index entries remain.
+    // A missing record is an error only if the event should be visible. A deletion finds an event's
+    // index entries through the event's record, so if the record was already missing at that time,
+    // the entries remain.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }

@@ -48,7 +48,7 @@ public record FeedTopic(Kind kind, String name) {
   public static void forEachOf(IdRequest<?> write, Consumer<FeedTopic> visitor) {
     var id = write.persistenceId();
     if (ProjectionIds.nameOf(id).isPresent()) {
-      return; // The rows and offsets of a projection do not appear in any feed.
+      return; // This id stands for a projection, whose rows and offsets do not appear in any feed.
     }
     var type = FeedIndex.typeOf(id);
     if (write instanceof Undelete undelete && !undelete.history().events().isEmpty()) {

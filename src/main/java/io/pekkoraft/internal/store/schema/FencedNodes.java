@@ -19,8 +19,10 @@ import java.util.Set;
  * entities have been restarted on other nodes. Rejecting its requests prevents the old actors from
  * writing. The whole set is stored under one key in the group's data.
  *
- * <p>Each run of a node is identified by its uid. Uids are random and are not reused, so the set
- * remains valid when a restore or a recovery renumbers the evictions.
+ * <p>Each run of a node is identified by its uid. The set stores these uids rather than the serial
+ * numbers of the evictions, because a restore from a backup or a recovery from a lost quorum can
+ * change those numbers. Uids are random and are not reused, so the set remains valid in these
+ * cases.
  */
 public final class FencedNodes {
   /**

@@ -115,9 +115,9 @@ public record GroupContent(ReadHandle handle) {
 
   /**
    * Visits one {@linkplain DeletionMarks deletion mark} for each slice and topic that has lost
-   * events. The marks of removed entities are visited by {@link #removalMarks} instead. Deleted
-   * events that still have keys are treated as if they had been swept, because {@link #events}
-   * omits them.
+   * events. The marks of entities that were deleted as a whole by an {@link EntityRemoval} are
+   * visited by {@link #removalMarks} instead. Deleted events that still have keys are treated as if
+   * they had been swept, because {@link #events} omits them.
    */
   public void deletionMarks(Consumer<DeletionMark> visitor) {
     var due = new TreeMap<byte[], DeletionMark>(Arrays::compareUnsigned);
@@ -131,7 +131,9 @@ public record GroupContent(ReadHandle handle) {
         (key, value) -> {
           var mark = DeletionMarks.ofTopic(key);
           if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), handle)) {
-            add.accept(mark); // This key is left over from two concurrent sweeps in one slice.
+            // Each mark has one key by topic and one by slice. After concurrent sweeps in a slice,
+            // a key by topic can have a higher offset than the key by slice (see DeletionMarks).
+            add.accept(mark);
           }
         });
     scan(

@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 /**
  * The deletions of one persistence id whose events still have keys, the oldest first. Deleted
  * events keep their keys ("are held") until they are <em>swept</em>, which means that the keys are
- * removed. The sweep is delayed while a projection has not processed them, but only until the
- * deletion expires (see {@link DeletionHolds}).
+ * removed. The sweep is delayed while a projection has not processed the events. This delay is
+ * limited: once a deletion has reached a certain age, it <em>expires</em>, and its events are swept
+ * in any case (see {@link DeletionHolds}).
  *
  * <p>Each deletion is recorded with its own offset (its position in the order of all writes), which
  * determines when it expires. A single offset for the id would not work for an entity that deletes

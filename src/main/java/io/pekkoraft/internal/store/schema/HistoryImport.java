@@ -31,7 +31,8 @@ final class HistoryImport {
   /**
    * Returns the end of a slice's imported history: the offsets up to the result were assigned by
    * another journal or event store. If the slice has no import record, the result is the highest
-   * offset below {@link Offsets#IMPORT_LIMIT}.
+   * offset below {@link Offsets#IMPORT_LIMIT}, because the offsets below that limit are reserved
+   * for events that were migrated from other journals.
    */
   static long lastOffset(ReadHandle handle, int slice) {
     return handle

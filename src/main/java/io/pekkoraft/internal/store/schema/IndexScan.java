@@ -41,7 +41,8 @@ final class IndexScan {
 
   /**
    * Returns the offset up to which all entries have been visited. The position advances at least
-   * once in 33 steps, because by then the range of a step has shrunk to a single offset.
+   * once in 33 steps, because each step that gives up quarters the range, and a step over a single
+   * offset never gives up.
    */
   long position() {
     return position;

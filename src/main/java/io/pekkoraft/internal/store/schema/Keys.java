@@ -121,8 +121,8 @@ public final class Keys {
 
   /**
    * Returns the key of the id's {@link RepairFence}. The key contains only a checksum of the id,
-   * because it remains after a reset of the entity, and a reset must not leave the id itself on
-   * disk.
+   * because the key remains after a deleted entity's numbers have been reset to 0. Such a reset
+   * must not leave the id itself on disk.
    */
   byte[] repairMark() {
     var checksum = new CRC32C();

@@ -122,7 +122,7 @@ public final class MutationBuilder {
       return List.of();
     }
     StagedKeys.requireFit(atomic.size(), maxBytes);
-    anyOffset(); // Every change needs an offset to order it, even a pure deletion.
+    anyOffset(); // Every change needs an offset to order it, even one that only deletes keys.
     return staging == null ? List.of(atomic.build()) : staging.stepsEndingWith(atomic);
   }
 

@@ -25,9 +25,10 @@ import java.util.Optional;
  *       and the first write of the next. (The writer is the actor that assigns a group's offsets on
  *       its leader's node.) Every new writer records such a gap, so a restore only has to copy the
  *       existing keys.
- *   <li>The offset has been rejected before. The rejection is stored, because the offsets of the
- *       discarded history may have been ahead of all clocks, so that the group's own writes reach
- *       those offsets only later.
+ *   <li>The offset has been rejected before. Offsets are derived from the clock, and after a clock
+ *       fault those of the discarded history may lie in the future. Such an offset is at first
+ *       rejected for being above the group's last offset. The rejection is stored, because the
+ *       group's own writes will pass the offset later.
  * </ul>
  *
  * <p>For example, if a restored group ends at offset 500 and its next write gets offset 900, a

@@ -133,8 +133,10 @@ final class RegroupedGroupSetup {
 
   /**
    * Returns an upper bound for the offsets that any of the old groups can have assigned by the
-   * given time, in microseconds since 1970. As in {@link TimeMark#boundAt}, the caller must also
-   * take the time itself into account as a bound.
+   * given time, in microseconds since 1970. Offsets are derived from the clock, and the result
+   * covers only the stored offsets and those that run ahead of the clock (see {@link
+   * TimeMark#boundAt}). The caller must therefore use the higher of the result and the offset that
+   * corresponds to the given time.
    */
   long offsetBound(long nowMicros) {
     var bound = 0L;

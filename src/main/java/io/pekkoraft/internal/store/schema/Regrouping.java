@@ -130,9 +130,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     if (!isIndexEntry(key)) {
       return List.of(partOf(Keys.sliceOf(key), parts));
     }
-    // Take the slice from the entry's offset. An imported offset contains no slice, so the entry is
-    // then deleted in all target groups, which is safe because the offset is unique within its
-    // index.
+    // Take the slice from the entry's offset. An offset that this store has assigned encodes the
+    // slice, but one that was imported from another journal does not. Such an entry is deleted in
+    // all target groups, which is safe because the offset is unique within its index.
     var offset = Keys.numberOf(key);
     return Offsets.isImported(offset)
         ? parts.values()

@@ -49,9 +49,10 @@ public final class RequestRules {
   private RequestRules() {}
 
   /**
-   * Decides a request that needs no stored data other than the id's head record, and returns empty
-   * for any other request. The writer calls this method on its own thread. Large appends are
-   * therefore excluded, because measuring their size takes a long time.
+   * Decides a request that needs no stored data other than the id's head record ({@link
+   * EntityHead}), and returns empty for any other request. The writer calls this method on its own
+   * thread, which must not be occupied for long. The result is therefore also empty for a large
+   * append, because measuring its size takes a long time.
    */
   public static Optional<RequestDecision<?>> decideFromHead(IdRequest<?> request, EntityHead head) {
     if (request instanceof Append append
@@ -227,9 +228,10 @@ public final class RequestRules {
         if (request instanceof Sweep) {
           return withoutHead(projections.sweep(projection.get(), handle));
         }
-        // Reject all other entity requests for a projection's id. A deletion would remove the mark
-        // for the projection's pending sweep (the background removal of deleted keys), so the keys
-        // of cleared rows would never be removed.
+        // Reject all other entity requests for the persistence id that stands for a projection. A
+        // projection uses the same key as an entity to mark a pending sweep (the background removal
+        // of deleted keys). An entity deletion would remove that mark, and the keys of the
+        // projection's deleted rows would then never be removed.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
       var head = EntityHead.require(handle, id);

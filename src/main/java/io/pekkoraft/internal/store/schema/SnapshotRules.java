@@ -89,8 +89,8 @@ final class SnapshotRules {
       return Optional.empty();
     }
     return newest(new Keys(persistenceId), criteria, handle)
-        // Snapshots from before the deletion of the whole entity are deleted, but their keys may
-        // not have been removed yet.
+        // Ignore snapshots from before the deletion of the whole entity. They count as deleted, but
+        // their keys may not have been removed yet.
         .filter(stored -> stored.sequenceNr() >= head.erasedAt())
         .map(
             stored ->

@@ -59,10 +59,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-    // HybridClock keeps the offsets ahead of the time by a multiple of BIAS_STEP_MICROS. If the
-    // bias is close to such a multiple, the offsets advance with the time and the bias stays
-    // constant. Otherwise the offsets are waiting for the time to catch up, and the bias shrinks
-    // meanwhile.
+    // HybridClock, which generates the offsets, keeps them ahead of the time by a multiple of
+    // BIAS_STEP_MICROS. If the bias is close to such a multiple, the offsets advance with the time
+    // and the bias stays constant. Otherwise the offsets are further ahead than intended and cannot
+    // go back, so they barely advance, and the bias shrinks as the time catches up.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
     // Add margins, so that a new mark also fits the following writes.
     var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;

@@ -97,8 +97,9 @@ final class TimeSearch {
           end + FUTURE_MICROS < reached
               && reached <= nextBaseline
               && nextBaseline != Long.MAX_VALUE;
-      // Treat a mark in the future as wrong only if the requested time is not in the future too. A
-      // reader that asks for a future time may know the time better than this clock does.
+      // Treat a mark in the future as wrong only if the requested time is not in the future too. If
+      // both are in the future, the clock that supplied the present time may be the one that is
+      // wrong.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
         // The times in this mark are wrong. It is only known that its writes precede the next
         // baseline, so select either all of them or none.

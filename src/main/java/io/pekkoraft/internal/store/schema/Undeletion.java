@@ -44,8 +44,9 @@ final class Undeletion {
       throw new SequenceConflict(id + " exists. To replace it, delete it first.");
     }
     head.requireHighest(id, request.expectedSequenceNr());
-    // Shift all sequence numbers above the tombstone. No number is used twice, so an actor from
-    // before the deletion still fails at its next write.
+    // Shift all sequence numbers above the tombstone. No number is used twice, so an actor that
+    // still has the state from before the deletion gets a sequence number conflict at its next
+    // write.
     var shift = head.highest();
     var history = request.history();
     var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());

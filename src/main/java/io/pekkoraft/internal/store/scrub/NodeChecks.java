@@ -115,8 +115,9 @@ record NodeChecks(
   }
 
   private ScrubCheck compareKeys(Replica replica) {
-    // The start position records the number of the database that is being compared. If a copy from
-    // another node replaces that database meanwhile, the result must not confirm the new database.
+    // The start position records the number that identifies the replica's current database. If a
+    // copy from another node replaces that database meanwhile, the copy has another number, so the
+    // result of this comparison does not mark the copy as verified.
     var start = position.keysOf(replica, now());
     return new KeyCheck(
         Bytes.wrap(start.nextKey()),

@@ -46,8 +46,9 @@ final class QuarantineWatch implements BackgroundJob {
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   /**
-   * The polling interval while the quarantine is empty and no replica has stopped. It is longer
-   * than {@link #INTERVAL}, because each step lists the directories of all replicas.
+   * The polling interval while the quarantine is empty and no local replica has stopped because of
+   * a storage problem. It is longer than {@link #INTERVAL}, because each step lists the directories
+   * of all replicas.
    */
   private static final Duration QUIET_INTERVAL = Duration.ofSeconds(2);
 
@@ -90,8 +91,8 @@ final class QuarantineWatch implements BackgroundJob {
   private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();
 
   /**
-   * The delay after a failed step. It doubles with each consecutive failure and is reset by a
-   * successful step, because the node's status is only up to date if this job runs frequently.
+   * The delay after a failed step. It doubles with each consecutive failure. A successful step
+   * resets it, because the node's status is only up to date if this job runs frequently.
    */
   private Duration pause = INTERVAL;
 

@@ -182,8 +182,8 @@ final class ReplicaComparison {
   // Handlers for the requests from other nodes.
 
   private CompletionStage<Pinned> onPin(Pin request) {
-    // Reject the request if the peer has stopped. Its data could still be read, but it would never
-    // reach a later batch.
+    // Reject the request if the peer has stopped. Its data could still be read, but the following
+    // Read request may name a later batch, which a stopped peer would never store.
     if (PeerRegistry.get(system).find(request.group(), request.peer()).isEmpty()) {
       throw new IllegalStateException("The peer does not run on this node.");
     }

@@ -97,9 +97,10 @@ public final class Scrub {
   }
 
   /**
-   * Rewrites the file that stores the scrub's position. When the stage completes, the file contains
-   * no key that had been deleted before this call. The erasure, which removes the bytes of deleted
-   * data from the node's files, calls this method, because a key may contain personal data.
+   * Rewrites the file that stores the scrub's position, which includes the database key at which
+   * each comparison resumes. When the stage completes, the file contains no key that had been
+   * deleted before this call. The erasure, which removes the bytes of deleted data from the node's
+   * files, calls this method, because a key may contain personal data.
    */
   public CompletionStage<Done> savePosition() {
     return job.call(ScrubJob::savePosition);

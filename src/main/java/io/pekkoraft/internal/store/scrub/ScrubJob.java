@@ -47,9 +47,11 @@ final class ScrubJob implements BackgroundJob {
     PASS,
 
     /**
-     * Compares the replicas that have recently been copied from another node. Such a replica would
-     * repeat any corruption of its source, so it has no vote in comparisons until it has been
-     * confirmed. The confirmation should not have to wait for the next pass.
+     * Compares the replicas that have recently been copied from another node with the other
+     * replicas of their groups. In such a comparison, the majority decides which data is correct. A
+     * copy would repeat any corruption of its source, so it does not count toward a majority until
+     * a comparison has confirmed its data. This task provides the confirmation without waiting for
+     * the next pass.
      */
     COPIES,
 
@@ -88,8 +90,8 @@ final class ScrubJob implements BackgroundJob {
   private final Deque<CheckSequence> requested = new ArrayDeque<>();
 
   /**
-   * The state of the pass that was loaded at startup. If periodic passes are disabled, this state
-   * is saved again unchanged.
+   * The age and the unfinished checks of the pass that was loaded at startup. If periodic passes
+   * are disabled, these values are saved again unchanged.
    */
   private final ScrubPosition.Pass saved;
 
@@ -246,7 +248,8 @@ final class ScrubJob implements BackgroundJob {
         checks.comparisons(),
         name -> {
           var check = checks.beginIfCopy(name);
-          // Recompute the rate, because the store may have been empty when the pass started.
+          // Recompute the read rate, which depends on the size of the store. The store may have
+          // been empty when the pass started, before this replica was copied.
           check.ifPresent(it -> adjustRate(passes));
           return check;
         },

@@ -60,8 +60,8 @@ record SpanComparison(
 
   CompletableFuture<Span> run() {
     var pinning = node.ask(others, node.pinService(), peer -> new Pin(group, peer));
-    // Wait for a majority, and then only briefly for the other replicas, so that a replica with a
-    // stalled store does not delay every span until the request times out.
+    // Wait until a majority has pinned a handle, and then only briefly for the other replicas, so
+    // that a replica with a stalled store does not delay every span until the request times out.
     return replies(pinning, some -> 2 * (some.size() + 1) > replicas())
         .thenCompose(majority -> repliesWithinGrace(pinning))
         .thenCompose(this::readAtOneBatch);
@@ -78,8 +78,9 @@ record SpanComparison(
           new Span(
               isEmpty ? ComparisonResult.SOUND : ComparisonResult.UNKNOWN, 0, Optional.empty()));
     }
-    // Ignore replicas with a different group id. Such a replica is either still waiting for its
-    // copy of the data, or has data from before a recovery of the group.
+    // Ignore replicas with a different group id, which identifies one history of the group. Such a
+    // replica is either still waiting for its copy of the data, or has data from before the group
+    // was recovered from a lost quorum.
     pins.values().removeIf(pin -> pin.groupId() != handle.group().value());
     // Compare at the newest pinned batch, because a read handle can move forward through the
     // batches that it has recorded, but not backward.
@@ -108,8 +109,9 @@ record SpanComparison(
     var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
     Predicate<Collection<Answer<Digest>>> confirm =
         some -> verdict(own, some) == ComparisonResult.SOUND;
-    // Count the span once for each replica, because this node may have to read the same amount for
-    // the comparisons that each of the other nodes runs.
+    // The cost is the number of bytes that count toward the scrub's limit on the read rate. Count
+    // the span once for each replica, because each of the other nodes runs comparisons too, for
+    // which this node may have to read the same amount.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
         .thenCompose(
@@ -134,10 +136,13 @@ record SpanComparison(
   }
 
   /**
-   * Selects the smallest set of other replicas whose votes can confirm this node's replica.
-   * Unconfirmed copies are excluded, because they have no vote. Replicas with the newest batches
-   * are preferred, because they have the least to wait for, and ties are broken at random to spread
-   * the work.
+   * Selects the smallest set of other replicas whose digests, if they match, form a majority for
+   * this node's data. A replica that was copied from another node would repeat any corruption of
+   * its source, so it does not count toward a majority until a comparison has confirmed its data.
+   * Such copies are not selected. Replicas with the newest batches are preferred, because they have
+   * the least to wait for, and ties are broken at random to spread the work.
+   *
+   * @param isOwnCopy true if this node's replica is such a copy, so that one more replica is needed
    */
   static List<PeerId> askedFirst(Map<PeerId, Pinned> pins, int replicas, boolean isOwnCopy) {
     var others = new ArrayList<>(pins.keySet());

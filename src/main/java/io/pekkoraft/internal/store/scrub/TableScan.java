@@ -67,8 +67,8 @@ final class TableScan implements FileScan {
     offset += piece.size();
     if (piece.size() < READ_BYTES) {
       if (offset != table.size() || (int) checksum.getValue() != table.checksum()) {
-        // Let the replica verify the table. The mismatch may only mean that a compaction has
-        // deleted the table, and only the replica can distinguish that from corruption.
+        // Let the replica's database verify the table. The mismatch may only mean that a compaction
+        // has deleted the table, and only the database can distinguish that from corruption.
         files.verify(table);
       }
       onVerified.accept(numberOf(unread.remove()));

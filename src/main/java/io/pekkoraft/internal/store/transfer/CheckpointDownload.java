@@ -99,8 +99,8 @@ final class CheckpointDownload {
 
   /**
    * The number of bytes that would have to be fetched again if the download switched to another
-   * source. This determines how long the download waits for a failing source. After a restart, the
-   * size of the whole checkpoint is assumed.
+   * source. This determines how long the download waits for a failing source. After a restart, this
+   * number is assumed to be the size of the whole checkpoint.
    */
   private long bytesAtStake;
 
@@ -148,15 +148,17 @@ final class CheckpointDownload {
    * Records that the local peer needs the data up to {@code batch}. This method is called for each
    * snapshot that a leader offers to the peer.
    *
-   * <p>If the offers resume after an unusually long pause, this node was probably cut off from the
-   * network. A pending request to the source is then treated as lost, and is retried.
+   * <p>The leader repeats its offer regularly until the peer has installed the snapshot. If the
+   * offers resume after an unusually long pause, this node was probably cut off from the network. A
+   * pending request to the source is then treated as lost, and is retried.
    */
   void request(PeerId leader, long batch) {
     var wasCutOff = replyTimeout.endsSilence(Duration.ofNanos(now() - requestedNanos));
     if (wasCutOff && awaitsReply()) {
       on(Event.INTERRUPTED);
     } else if (state == DownloadState.STANDING_BY) {
-      // Retry at once, because a source that was slightly behind has probably caught up by now.
+      // The new offer may need further batches. Ask the source for them at once, because a source
+      // that lacked them at the last attempt has probably caught up by now.
       pauseEndNanos = now();
     }
     request = Optional.of(new Request(leader, batch));
@@ -311,9 +313,10 @@ final class CheckpointDownload {
 
   /**
    * Returns the checkpoint reopened at the former source (the peer from which the unfinished copy
-   * came), or opens a checkpoint at the leader if the former source is still failing when its
-   * timeout expires. The group may have no quorum until this download completes, so a pending
-   * request to the former source may exceed that timeout by only one retry interval.
+   * came), or opens a checkpoint at the leader if the former source is still failing at the
+   * {@linkplain #sourceDeadlineNanos deadline}. The group may have no quorum until this download
+   * completes, so a pending request to the former source is awaited for at most one retry interval
+   * beyond that deadline.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
@@ -456,7 +459,7 @@ final class CheckpointDownload {
     if (page.batches().isEmpty()) {
       return satisfiesRequest(own) ? Next.NOW : awaitSource();
     }
-    // Does nothing if the Raft log has delivered these batches in the meantime.
+    // This call does nothing if the Raft log has delivered these batches in the meantime.
     replica.catchUp(current.after(), page);
     failure = Optional.empty();
     return Next.NOW;
@@ -481,7 +484,8 @@ final class CheckpointDownload {
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      // The local disk has failed. The peer reports that failure itself.
+      // Without a request, this download has only accessed the local disk, so that disk has failed.
+      // The local peer reports such a failure itself.
       return Next.after(DownloadTimeout.MIN);
     }
     // If a request has timed out, date the failure back, because the source has already been

@@ -72,8 +72,8 @@ final class CheckpointHolder {
     }
     var created = replica.createCheckpoint(request.purpose());
     // Start with the short lease, even for a replica copy, whose later requests obtain a longer
-    // lease. If the reply is lost, no reader will ever close the new checkpoint, and only the
-    // expiry of the lease deletes it.
+    // lease. If the reply to this request is lost, no reader will ever close the new checkpoint,
+    // and only the expiry of the lease deletes it.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }
@@ -130,7 +130,8 @@ final class CheckpointHolder {
 
   private void giveUp(Handle handle, StoredFile file) {
     close(handle);
-    // The replica may share the corrupt table file, so verify it there too.
+    // The checkpoint's table (SST) files are hard links to files of the replica's database. Verify
+    // the file there too, because the replica may still use it.
     replicaOf(handle).files().verify(file);
   }
 

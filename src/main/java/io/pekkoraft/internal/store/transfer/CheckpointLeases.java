@@ -45,14 +45,15 @@ final class CheckpointLeases implements BackgroundJob {
 
   /**
    * The interval between checks while there are leases. It is short because a compaction can use up
-   * the disk's reserved free space within seconds.
+   * the free space that remains on a nearly full disk within seconds.
    */
   private static final Duration BUSY_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * The maximum size of the replaced files that a checkpoint may keep while the disk is nearly
-   * full. This allowance comes out of the reserved free space, so that a full node can still be
-   * backed up and can still send its replicas to other nodes.
+   * full. A disk counts as nearly full while it still has some free space ({@code
+   * pekko-raft.event-store.min-free-space}). This allowance comes out of that space, so that such a
+   * node can still be backed up and can still send its replicas to other nodes.
    */
   static final int MAX_REPLACED_BYTES = 64 << 20;
 

@@ -72,8 +72,8 @@ public final class CheckpointService {
   private final Endpoint<Handle, Empty> closing;
 
   /**
-   * Carries the service's requests between nodes. This is an interface because the simulation of a
-   * single group has no {@link RaftNode}.
+   * Carries the service's requests between nodes. This is an interface because the tests that
+   * simulate a single group have no {@link RaftNode}, and supply their own implementation.
    */
   public interface Network {
     /**
@@ -265,8 +265,9 @@ public final class CheckpointService {
 
     /**
      * Reads a page of the batches that the replica has applied after a position. The page is empty
-     * if the replica has applied no later batch. The future fails, and the checkpoint is closed,
-     * unless the digests show that the batches continue exactly from this position.
+     * if the replica has applied no later batch. A position includes a running hash of all batches
+     * up to it. The future fails, and the checkpoint is closed, unless this hash shows that the
+     * page continues exactly from the given position.
      *
      * @param after the position of the checkpoint, or a later position
      * @param maxBytes the approximate size of a full page, at most 512 KiB

@@ -27,9 +27,9 @@ final class DownloadTimeout {
   static final Duration MIN = Duration.ofSeconds(5);
 
   /**
-   * The longest timeout. It equals the lease of the checkpoint (the snapshot of the source's
-   * database files that is being copied), because after that time the source has deleted the
-   * checkpoint and waiting is useless.
+   * The longest timeout. It equals the time for which the source keeps an unused checkpoint (the
+   * snapshot of the source's database files that is being copied). After that time, the source has
+   * deleted the checkpoint, and waiting is useless.
    */
   static final Duration MAX = CheckpointLeases.LONG;
 

@@ -161,11 +161,12 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Returns the rank of the time at which a download wants its next step. This job can wait for
-   * only one delay or reply, so it chooses the one with the lowest rank, and then advances all
-   * downloads. Waiting for a reply ranks before any delay other than zero. The downloads whose
-   * delays are thereby ignored still run, because the repeated requests of their peers wake this
-   * job.
+   * Returns the rank of the time at which a download wants its next step. Each download waits
+   * either for a delay or for a reply, but this job can wait for only one of them. It chooses the
+   * wait with the lowest rank, and advances all downloads when that wait ends. Waiting for a reply
+   * ranks before any delay other than zero. The downloads whose delays are thereby ignored still
+   * run, because each snapshot offer from a leader makes the local peer repeat its request for the
+   * copy, which wakes this job.
    */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);

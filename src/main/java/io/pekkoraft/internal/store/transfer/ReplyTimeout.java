@@ -26,9 +26,10 @@ final class ReplyTimeout implements CheckpointService.Limit {
   static final Duration MIN = Duration.ofSeconds(3);
 
   /**
-   * The factor by which the timeout exceeds the latency of a reply. A retry starts with a quick
-   * request, which halves the timeout, so the factor must be large enough to leave a margin after
-   * that.
+   * The factor by which the timeout exceeds the latency of a reply. A retry first reopens the
+   * source's checkpoint (the snapshot of its files). That request is answered quickly and therefore
+   * halves the timeout, so the factor must be large enough to leave a margin for the slow request
+   * that follows.
    */
   private static final int MARGIN = 4;
 
@@ -49,9 +50,10 @@ final class ReplyTimeout implements CheckpointService.Limit {
 
   /**
    * Records a new snapshot offer from the leader, and returns true if the pause before it shows
-   * that this node was partitioned. A pause counts only if it is also more than twice as long as
-   * the previous one, because offers that are always far apart would otherwise interrupt a slow
-   * source again and again. Only the download's thread may call this method.
+   * that this node was cut off from the network. A pause counts only if it exceeds {@link #SILENCE}
+   * and is also more than twice as long as the previous pause. If the offers were always far apart,
+   * each offer would otherwise make the download give up its pending request to a slow source. Only
+   * the download's thread may call this method.
    *
    * @param interval the time since the previous offer
    */

@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class BatchPipeline<W> {
   /**
    * The maximum number of batches in flight, which bounds the bytes in flight. {@link
-   * LastCommittedWrite} relies on this limit when it reads a log, even a log that an earlier
-   * release wrote, so the limit must never be lowered.
+   * LastCommittedWrite} concludes from a batch in the Raft log that the batch this many numbers
+   * earlier is committed. It also reads logs that an earlier release wrote, so the limit must never
+   * be lowered.
    */
   static final int MAX_IN_FLIGHT = 4;
 
@@ -129,8 +130,8 @@ final class BatchPipeline<W> {
    */
   void add(W write, List<Mutations> steps, Mutations.WriteMarker offsets) {
     for (var i = 0; i < steps.size() - 1; i++) {
-      // Defer reading the step from the list until its batch is proposed, because reading a step
-      // encodes it.
+      // Defer reading the step from the list until its batch is proposed, because the list of a
+      // large write encodes each step only when it is read.
       var index = i;
       unsent.add(new Unsent<>());
       unsent.getLast().reservedFor = () -> steps.get(index);

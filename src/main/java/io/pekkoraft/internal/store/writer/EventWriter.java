@@ -63,7 +63,8 @@ public final class EventWriter {
    * Checks whether the group has finished writing. This is meant for a node that is closed for
    * writes, for example during a shutdown of the cluster. The result is true if this writer is the
    * group's current writer, and every write that any writer has accepted has been committed or has
-   * failed permanently.
+   * failed permanently. The check submits a {@link Watch}, which a closed node rejects while it has
+   * uncommitted writes.
    *
    * @param slice any slice that belongs to the group
    * @param callback receives the result. It must not block

@@ -88,7 +88,8 @@ public final class EventWriters {
                 evictions,
                 projections,
                 sweeps));
-    // A test may run several local peers per group.
+    // The local peer that leads each group, by group name. A test may run several peers of a group
+    // on one node, so only a role change of this peer counts as a loss of leadership.
     var leaders = new LinkedHashMap<String, PeerId>();
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(

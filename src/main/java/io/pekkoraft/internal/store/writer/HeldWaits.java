@@ -75,13 +75,18 @@ final class HeldWaits {
   private static final class Projection {
     /**
      * The held requests of readers, by the instance that they wait for. The queue with the empty
-     * key holds the requests that no ordinary commit of an instance can release.
+     * key holds the requests that do not wait for the offset of a particular instance, for example
+     * because the instance has not started. Only a write that may change more than offsets releases
+     * those requests.
      */
     final Map<Optional<Instance>, NavigableSet<Held>> queues = new LinkedHashMap<>();
 
     final Set<WriterRequest> watches = new LinkedHashSet<>();
 
-    /** The offset of the last write that may have changed more than the offsets of instances. */
+    /**
+     * The event store's offset of the projection's last write that may have changed more than the
+     * offsets of instances.
+     */
     long changedAt;
 
     /** The most recent commit of each instance that has committed since {@link #changedAt}. */

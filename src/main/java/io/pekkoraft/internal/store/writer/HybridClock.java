@@ -25,9 +25,10 @@ import io.pekkoraft.internal.store.Offsets;
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
-   * How far the highest known offset may lag behind the biased time before the bias is lowered by
-   * one step of 20 s. This must be a small fraction of a step. Otherwise, nodes that disagree about
-   * the time would keep raising each other's bias.
+   * How far the highest known offset may lag behind the time plus the bias before the bias is
+   * lowered by one step of 20 s. This must be a small fraction of a step. Otherwise, a node whose
+   * time is slightly behind would derive a higher bias from the offsets of the other nodes, and the
+   * nodes would keep raising each other's bias.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
 
@@ -47,9 +48,10 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * Advances the logical clock while the bias is above 0, even if the node is idle. The bias is
-   * derived from the logical clock, and would otherwise shrink at different moments on different
-   * nodes. Call this method about once a second.
+   * Advances the logical clock (the highest offset that the node has seen) while the bias is above
+   * 0, even if the node is idle. The bias is derived from the distance between that offset and the
+   * time. On idle nodes, the distance and the bias would otherwise shrink, and would do so at
+   * different moments on different nodes. Call this method about once a second.
    */
   public void keepBias() {
     var baseline = time.baselineMicros();

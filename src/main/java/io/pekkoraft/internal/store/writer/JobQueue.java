@@ -71,8 +71,10 @@ final class JobQueue {
   private boolean isSweeping;
 
   /**
-   * True once {@link #abandon} has been called. After an exception, a job may be held by no
-   * component or by two, so the checks that a job is returned and answered only once are disabled.
+   * True once {@link #abandon} has been called, which happens after an exception in the writer. The
+   * exception may have interrupted the handover of a job between two parts of the writer, so that
+   * neither or both of them have the job. The checks that a job is returned and answered only once
+   * are therefore disabled.
    */
   private boolean isAbandoned;
 
@@ -108,8 +110,9 @@ final class JobQueue {
   /**
    * Adds the request of a reader that waits for a view (a read model that a projection fills) to
    * catch up, or rejects it if too many readers are waiting. The error is deliberately not {@link
-   * Overloaded}. After that error, the client would retry the request, and would pause the very
-   * queries that the view needs in order to catch up.
+   * Overloaded}. After that error, the client would retry the request, and would also back off with
+   * its other queries. These include the queries through which the projection reads the events that
+   * the view is waiting for.
    */
   private void offerWait(WriterRequest job) {
     if (budget.tryAddWaitingReader()) {
@@ -152,10 +155,12 @@ final class JobQueue {
   }
 
   /**
-   * Postpones a read of a view until the view's large change (a commit that spans several batches)
-   * has been applied completely. To wait for that, this method queues a sweep for the view's
-   * persistence id. The sweep either runs after the write that applies the change, or applies the
-   * change itself. If the sweep fails, the read fails too.
+   * Postpones a read of a view (a read model that a projection fills) until the view's large change
+   * (a commit that spans several batches) has been applied completely. To wait for that, this
+   * method queues a sweep for the persistence id under which the view is stored. For a view, a
+   * sweep also applies the rest of an unfinished change. The sweep therefore either runs after the
+   * write that applies the change, or applies the change itself. If the sweep fails, the read fails
+   * too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {
@@ -299,8 +304,8 @@ final class JobQueue {
     try {
       job.callback.accept(result, failure);
     } catch (Invariant.Violation bug) {
-      // Rethrow, because the violation may come from one of the queue's own callbacks, which move
-      // other jobs.
+      // Rethrow, because the callback may be one of the queue's own, which start the next sweep or
+      // requeue waiting reads. A violation there means that the queue's state is inconsistent.
       throw bug;
     } catch (RuntimeException e) {
       LOG.error("The callback of a request to the event store has failed.", e);

@@ -116,7 +116,8 @@ final class PendingWatches {
    * Raises the watermark towards the offsets that the held watches wait for, and answers each watch
    * whose condition is met.
    *
-   * @param propose adds a step to the pipeline, and returns the number of its batch. See {@link
+   * @param propose adds mutations to the writer's next batch of writes, and returns the number of
+   *     that batch. The watermark may have to store a limit before it can rise; see {@link
    *     Watermark#raiseTo}
    */
   void advance(ToLongFunction<Mutations> propose) {
@@ -160,8 +161,9 @@ final class PendingWatches {
 
   /**
    * Answers a watch, after reading the new entries of its subscribed feeds if necessary. The pages
-   * extend only to the last committed offset. No later writer can add an entry to that range, so
-   * the reply needs no confirmation by a quorum.
+   * extend only to the last committed offset. Even if another node has become the writer, it cannot
+   * add an entry to that range. Unlike an ordinary read, the reply therefore needs no quorum to
+   * confirm that this writer is still current.
    */
   private void answer(WriterRequest job) {
     var watch = (Watch) job.request;

@@ -55,8 +55,9 @@ final class ReadConfirmations {
 
   /**
    * Answers a request that has changed nothing, normally after a confirmation. No confirmation is
-   * needed if the request accepts stale data. Nor is one needed for a page of a query that extends
-   * to the last requested offset, because no later writer can add an event to that page.
+   * needed if the request accepts stale data. Nor is one needed for a page of a query if the
+   * replica has stored all writes up to the last requested offset, because a later writer assigns
+   * only higher offsets and cannot add an event to that page.
    */
   void answer(WriterRequest job, Object result) {
     if (job.request.mayBeStale()

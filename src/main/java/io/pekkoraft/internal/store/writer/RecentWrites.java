@@ -16,8 +16,9 @@ import java.util.Optional;
  * so that the other queries need not send a request.
  *
  * <p>The commits of projections and their views are not recorded. No query delivers them, and they
- * must not cause a reply to a watch (the long poll of a node's live queries). After several useless
- * replies, the watching node would pause, and would receive the next event late.
+ * must not cause a reply to a watch (the long poll of a node's live queries). A node that receives
+ * several replies without anything new for its queries waits before it sends its next watch, so it
+ * would receive the next event late.
  */
 final class RecentWrites {
   /** The maximum number of remembered topics, for all groups of a node together. */

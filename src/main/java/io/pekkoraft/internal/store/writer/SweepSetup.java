@@ -54,9 +54,9 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
 
   /**
    * Returns true if, at the monotonic time {@code nanos}, the node is still in the grace period
-   * after its start, during which deletions do not expire because of their age. After a long
-   * downtime or a restore, all deletions are old, but the projections have not had a chance to run
-   * yet.
+   * after its start. During that period, deleted events are retained for projections even if they
+   * have reached the age {@link #expiry}. After a long downtime or a restore, all deletions are
+   * that old, but the projections have not had a chance to run yet.
    */
   boolean isStarting(long nanos) {
     return nanos - startNanos < Collections.min(List.of(GRACE, maxHold.dividedBy(4))).toNanos();

@@ -62,7 +62,10 @@ final class Sweeper {
 
   private Phase phase = Phase.IDLE;
 
-  /** The offset of the last write after which the keys of deleted events were still stored. */
+  /**
+   * The offset of the last write that has deleted events, or swept some of them, and has left keys
+   * of deleted events in the store.
+   */
   private long lastDeletion;
 
   /**
@@ -73,14 +76,14 @@ final class Sweeper {
   private long knownTo;
 
   /**
-   * The offset up to which an erasure (the removal of deleted data from disk) waits for deletions
-   * to be swept.
+   * The offset up to which an erasure waits for deletions to be swept. An erasure removes the bytes
+   * of deleted data from the files on disk, which it can do only after the keys have been swept.
    */
   private long awaitedTo;
 
   /**
-   * The offset up to which a forced erasure has demanded that deletions be swept without waiting
-   * for projections.
+   * The offset up to which deletions must be swept without waiting for projections, because an
+   * operator has forced an erasure (see {@link #awaitedTo}).
    */
   private long forcedTo;
 
@@ -146,9 +149,10 @@ final class Sweeper {
   }
 
   /**
-   * Starts a round by reading the progress of the projections. The read must be linearizable only
-   * if there has been a deletion since the last successful read. Other rounds use stale reads,
-   * which save each group a round trip to its followers.
+   * Starts a round by reading the progress of the projections. If there has been a deletion since
+   * the last successful read, the read must be linearizable, so that it includes every projection
+   * that started before the deletion. Other rounds use stale reads, which save each group a round
+   * trip to its followers.
    */
   void beginRound() {
     if (!session.hasEnded()) {

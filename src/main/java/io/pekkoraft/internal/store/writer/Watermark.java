@@ -40,8 +40,9 @@ final class Watermark {
   static final long CEILING_AHEAD_MICROS = 250_000;
 
   /**
-   * The maximum size of {@link #spans}, which bounds its memory. Forgetting a span is harmless: it
-   * only moves the end of a current (finite) query to a later offset.
+   * The maximum size of {@link #spans}, which bounds its memory. Forgetting a span is harmless:
+   * {@link #boundaryFrom} then returns a later offset, so that a finite query, such as {@code
+   * currentEventsByTag}, ends slightly later.
    */
   private static final int MAX_SPANS = 1024;
 
@@ -127,8 +128,9 @@ final class Watermark {
 
   /**
    * Advances the clock to {@code offset} without registering an uncommitted write, so that no
-   * reader waits for the skipped offsets. This is for offsets that only identify the stored parts
-   * of a large value, and for offsets that belong to an imported history.
+   * reader waits for the skipped offsets. This is for offsets that serve only as unique numbers in
+   * the keys of a large snapshot's pieces, and for offsets of events that were imported from
+   * another store.
    */
   void skipTo(long offset) {
     clock.observe(offset);

@@ -108,8 +108,9 @@ final class WriteSequencer {
     }
     var time = clock.time().now();
     var floor = watermark.floor(time);
-    // Use the newer of the two versions. The stored version is newer if an earlier writer learned
-    // of an upgrade before this node did.
+    // Use the newer of the group's stored format version and the version that this node knows to be
+    // active in the cluster. The stored version is newer if an earlier writer learned of an upgrade
+    // before this node did.
     var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change =
         new MutationBuilder(
@@ -152,7 +153,7 @@ final class WriteSequencer {
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
     }
     var first = Offsets.next(floor, write.job().request.slice());
-    // Returns the current mark itself if it still fits.
+    // TimeMark.of returns the same instance if the current mark also describes this write.
     var mark = TimeMark.of(timeMark, first, time);
     if (mark != timeMark.orElse(null)) {
       pipeline.addStep(mark.replacing(timeMark, watermark.lastAssigned()));

@@ -104,7 +104,8 @@ final class WriterActor {
 
   /**
    * The local peer that most recently became the leader. It is kept after the peer is deposed,
-   * because the peer's rejections then identify the new leader.
+   * because the peer then rejects {@code BeginEpoch} with an error that names the new leader, and
+   * the waiting requests receive that error.
    */
   private Optional<LocalReplica> replica = Optional.empty();
 
@@ -318,9 +319,10 @@ final class WriterActor {
   }
 
   /**
-   * Checks that the local store matches the new epoch before the session starts. After a crash or a
-   * replica copy, a store may be ahead of its own peer's log. It must never be ahead of the group's
-   * log, because it would mistake new batches for replays of batches that it already has.
+   * Checks that the local store matches the new epoch before the session starts. After a crash, or
+   * after its data was copied from another node, a store may be ahead of its own peer's log. It
+   * must never be ahead of the group's log, because it would mistake new batches for replays of
+   * batches that it already has.
    *
    * <p>If the store has more batches than the fence had at the start of the epoch, then either a
    * later writer has written since, or the store does not belong to this log. Reading the fence
@@ -356,9 +358,10 @@ final class WriterActor {
 
   /**
    * Starts the session, or first waits for the clock. The writer waits for at most {@code patience}
-   * until the clock has been checked against other nodes, because a node that has started with a
-   * wrong clock must not move the offsets ahead with it. It also waits for the time that {@link
-   * Watermark#delayOfNextWriter} requires.
+   * until the clock has been checked against other nodes. The offsets that order the writes are
+   * derived from the clock and can never decrease, so a clock that is wrongly ahead would move them
+   * ahead permanently. The writer also waits for the time that {@link Watermark#delayOfNextWriter}
+   * requires.
    */
   private Behavior<WriterMessage> checkClock(
       Fence fence, WriterHandover handover, Duration patience) {
@@ -473,8 +476,8 @@ final class WriterActor {
 
   private Behavior<WriterMessage> flushWithoutSession() {
     isFlushQueued = false;
-    // Do not report the pauses as drained while a batch is in doubt, because Raft may still commit
-    // it and change the group's data.
+    // Do not tell the requesters of the pauses that writing has stopped while a batch is in doubt,
+    // because Raft may still commit that batch and change the group's data.
     if (lastSession.filter(WriterSession::isInDoubt).isEmpty()) {
       reportDrained();
     }

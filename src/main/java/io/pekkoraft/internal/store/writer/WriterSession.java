@@ -116,8 +116,8 @@ final class WriterSession {
   private final List<WriterRequest> held = new ArrayList<>();
 
   /**
-   * The error with which a job fails if it had no effect and has used up its attempts. Null until
-   * the session has stopped.
+   * The error with which a job fails if it had no effect, but {@link JobQueue#retry} allows no
+   * further attempt. Null until the session has stopped.
    */
   private @Nullable RaftException endReason;
 
@@ -309,10 +309,12 @@ final class WriterSession {
    *
    * <p>A node is closed for a shutdown of the cluster, or so that a standby cluster can take over
    * from the archive (the continuous backup). A closed node rejects all writes except sweeps. No
-   * client waits for a sweep, and erasing deleted data from disk depends on sweeps. A closed node
-   * also rejects a {@link Watch}, which reports the group's last offset, until all accepted writes
-   * are committed. The reported offset then covers those writes, which ensures that the archive's
-   * final segment, up to which the archive must contain every acknowledged write, includes them.
+   * client waits for a sweep, and erasing deleted data from disk depends on sweeps.
+   *
+   * <p>A closed node also rejects a {@link Watch}, which reports the group's last offset, until all
+   * accepted writes are committed. Closing the cluster uses this request to find out how far the
+   * archive must extend to contain every acknowledged write, so the reported offset must cover
+   * those writes.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();

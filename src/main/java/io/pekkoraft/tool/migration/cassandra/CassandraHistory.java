@@ -118,8 +118,8 @@ final class CassandraHistory {
       endNumber();
       number = row.event().sequenceNr();
     }
-    // Ignore journal rows that a deletion covers. The plugin records a deletion first, and may then
-    // fail to remove the rows.
+    // Ignore journal rows up to deletedTo. When an entity deletes its events, the plugin first
+    // records that sequence number in its metadata table, and may then fail to remove the rows.
     if (row.isOfTagView() || number > deletedTo) {
       rows.computeIfAbsent(row.time(), time -> new ArrayList<>()).add(row);
     }
@@ -151,7 +151,9 @@ final class CassandraHistory {
         findings.ambiguity(decisions.allowsGaps(), GAP, where());
       }
       if (previousNumber <= replayedAfter && replayedAfter < number) {
-        // A recovery starts at this event, so its replay filter has seen no earlier writer.
+        // The entity's recovery would start at this event, because the earlier events are deleted
+        // or covered by a snapshot. Pekko's replay filter, which Duplicates.REPLAY imitates, would
+        // therefore have seen no earlier writer.
         writers.clear();
       }
       choose(candidates);
@@ -162,8 +164,10 @@ final class CassandraHistory {
 
   private void choose(List<Stored> candidates) {
     var last = candidates.get(candidates.size() - 1);
-    // Keep an event that a snapshot covers even if an older writer wrote it, because the snapshot
-    // may include the event's effect.
+    // Determine the event that Pekko's replay filter would keep. The filter ignores the events of a
+    // writer once a newer writer has appeared. If a snapshot covers this sequence number, keep an
+    // event even if only older writers have written one, because the snapshot may include the
+    // event's effect.
     var replayed = number <= lastSnapshot ? last : null;
     for (var candidate : candidates) {
       var writer = candidate.event().writer();

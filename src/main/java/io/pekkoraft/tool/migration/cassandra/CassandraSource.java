@@ -30,9 +30,10 @@ public final class CassandraSource implements RowSource {
   private static final String UNREADABLE = "These rows are damaged. Repair or delete them.";
 
   /**
-   * The value that replaces the sequence number in the sort key of a deletion. This value and
-   * {@link #SNAPSHOT} are negative, so that an entity's deletion and snapshots sort before its
-   * events.
+   * The value that replaces the sequence number in the sort key of a row of the plugin's metadata
+   * table. Such a row records up to which sequence number an entity's events are deleted. This
+   * value and {@link #SNAPSHOT} are negative, so that this row and the entity's snapshots sort
+   * before its events.
    */
   private static final long DELETION = -2;
 
@@ -78,10 +79,14 @@ public final class CassandraSource implements RowSource {
   }
 
   /**
-   * Reads all tables, in the reverse of the order in which a running application changes them: the
-   * tagged events, the journal, the deletions, and then the snapshots. As a result, a scan that
-   * sees a tagged event also sees the event in the journal, a scan that misses a deleted event sees
-   * the deletion, and a scan that sees a deletion also sees the snapshot that preceded it.
+   * Reads all tables, in the reverse of the order in which a running application changes them:
+   * first {@code tag_views} (the copies of tagged events), then the journal, then the metadata
+   * table (which records how far each entity's events are deleted), and finally the snapshots.
+   *
+   * <p>The tables therefore appear consistent although the application may still be writing. An
+   * event that was found in {@code tag_views} is also found in the journal. If an event is missing
+   * from the journal because it was deleted, the metadata table shows that deletion. The snapshot
+   * that the entity saved before the deletion is found too.
    */
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {
@@ -107,8 +112,9 @@ public final class CassandraSource implements RowSource {
         table,
         row -> {
           if (row.isNull("sequence_nr")) {
-            // Not an event: in an old table, an emptied partition keeps a row for its static
-            // column.
+            // Skip a row that is not an event. In a journal table of an old plugin version, a
+            // Cassandra partition whose events were all deleted still returns one row for its
+            // static column.
             return;
           }
           var id = row.getString("persistence_id");

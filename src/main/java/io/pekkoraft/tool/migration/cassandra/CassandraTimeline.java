@@ -78,8 +78,9 @@ final class CassandraTimeline {
   }
 
   /**
-   * Adds an event or a deletion at the given time. Items with the same time keep the order in which
-   * they were added.
+   * Adds an event, or an {@link EntityItem.Deletion} that records up to which sequence number the
+   * entity's events are deleted, at the given time. Items with the same time keep the order in
+   * which they were added.
    *
    * @param tagsNotInView the event's tags for which the tag view has no row
    */

@@ -45,14 +45,16 @@ record TimeUuid(long ticks, long node) {
   }
 
   /**
-   * Returns an artificial time that precedes all events of a persistence id, at which the id's
-   * deletion is sorted. The time is in 2010, before the plugin existed. It is derived from a hash
-   * of the id, so few other ids have the same time.
+   * Returns an artificial time that precedes all events of a persistence id. If the id has deleted
+   * events, the import stores a placeholder row that records the last deleted sequence number. That
+   * row needs an offset, which is derived from this time. The time is in 2010, before the plugin
+   * existed. It is derived from a hash of the id, so few other ids have the same time.
    *
-   * <p>The time is late enough that its offset is at least 2^44. A later copy into JDBC tables
-   * ({@code OffsetRenumbering}) renumbers only offsets of at least 2^44, and keeps lower offsets
-   * because it assumes that they came from a database sequence. This offset must be renumbered too,
-   * because a projection may have stored it.
+   * <p>The time is late enough that its offset is at least 2^44. If the event store is later copied
+   * into JDBC tables, {@code OffsetRenumbering} replaces the offsets from 2^44 on with small
+   * consecutive numbers, and keeps lower offsets because it assumes that they came from a database
+   * sequence. A projection may have stored the placeholder's offset, so that offset must be among
+   * those that are replaced.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();
@@ -67,11 +69,13 @@ record TimeUuid(long ticks, long node) {
   /**
    * Returns the new offset of the event with this time UUID.
    *
-   * <p>If events were simply numbered consecutively, each deletion in the source would change all
-   * later offsets, and the next run of the import would copy everything again. The offset is
-   * therefore derived from the UUID: it consists of the millisecond, the driver's counter within
-   * the millisecond, and a few bits of {@code node}. It depends on the previous offset only if the
-   * derived value is not greater than that offset.
+   * <p>An import may run several times while the old application is still working, and each run
+   * copies again the entities whose rows or offsets have changed. If events were simply numbered
+   * consecutively, deleting an event in Cassandra would change all later offsets, and the next run
+   * would copy everything again. The offset is therefore derived from the UUID: it consists of the
+   * millisecond, the driver's counter within the millisecond, and a few bits of {@code node}. If
+   * the derived value is not greater than {@code previous}, the result is {@code previous + 1}
+   * instead.
    *
    * @param previous the new offset of the preceding event in time order
    */

@@ -225,8 +225,9 @@ final class EntityLines {
   /**
    * Returns true if a line counts as edited. An exported line, which has an origin, is edited if
    * its id or its tags have changed, or if its offset or the original bytes of a payload have been
-   * removed. A line without an origin counts as an edit if it has been inserted into an exported
-   * history with an offset of its own.
+   * removed. A line without an origin was added by the user. It counts as an edit if it specifies
+   * an offset and the file's header has an offset too, as the header of an export does, because
+   * projections may already have passed the line's offset.
    */
   private boolean isEdited(
       Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {
@@ -295,7 +296,9 @@ final class EntityLines {
       findings.difference(WITHOUT_SNAPSHOT, id);
     }
     // Emit the entity's head record (its sequence numbers) only if the store cannot derive it from
-    // the events. For most entities, this saves a write.
+    // the events: if something was deleted, if the entity has no events, or if the query for
+    // persistence ids lists it at an offset other than that of an event. For most entities, this
+    // saves a write.
     if (!history.head.equals(EntityItem.Head.PLAIN)
         || history.highest == 0
         || history.listedAt != 0) {

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * <p>An export contains more than entities, and the user may have edited it, for example to rename
  * persistence ids. This class passes each line of the {@link ExportFile} to the class that handles
  * its type: {@link EntityLines}, {@link ProjectionLines}, or {@link MissingHistory} for the records
- * of deleted and discarded events.
+ * of events that were deleted or that a restore from a backup has discarded.
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
  * would never see the edits before that offset. A file with edited events or states is therefore
@@ -157,9 +157,10 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * Drops the projections that an earlier run has written, and stores the projections of the file.
-   * If events or states have been edited, the projections are only marked as rebuilt, so that they
-   * start from the first event.
+   * Drops the projections that an earlier, interrupted run of the import has written, and stores
+   * the projections of the file. If events or states have been edited, only an empty state is
+   * stored for each projection (see {@link #markAsRebuilt}), so that it starts from the first
+   * event.
    */
   @Override
   public void complete(RaftStorage target, ScanContext scan) {

@@ -52,7 +52,7 @@ final class MissingHistory {
 
   /**
    * The text component of the keys in {@link #deletionMarks} that record that a topic has a
-   * deletion mark in at least one slice.
+   * deletion mark in at least one slice. {@link #addInheritedMarks} looks these keys up.
    */
   private static final String ANY_SLICE = "any";
 
@@ -92,9 +92,10 @@ final class MissingHistory {
         "The `removedAt` of a deletion marker must be greater than its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
-    // Other topics do not inherit the mark of a removed entity. After an edit, all projections
-    // start from the beginning, and for such a projection a removed entity does not count as missed
-    // events.
+    // The ANY_SLICE key decides whether the topics into which an edit has moved events receive a
+    // mark too (see inheritMarks). Omit the key if the mark comes from the removal of a whole
+    // entity. After an edit, all projections start from the beginning, and such a projection sees
+    // nothing of the removed entity, which does not count as missing events.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }
@@ -165,7 +166,8 @@ final class MissingHistory {
 
   /**
    * Stores the records of all slices in the target. This method must be called before the entities
-   * are written: see {@link ImportSlice}.
+   * are written, because the event store must receive a slice's {@link ImportSlice} request before
+   * any row that keeps its exported offset.
    *
    * @param lastOffset the last offset of the imported history
    */
@@ -194,7 +196,8 @@ final class MissingHistory {
   }
 
   /**
-   * Writes the records of one slice, in as many requests as necessary. Most slices need only the
+   * Writes the records of one slice, in as many requests as necessary. Deletion marks and long
+   * lists of gaps are sent first, in separate requests. Most slices have neither, and need only the
    * last request. The method does not wait for the response to that request, so that the requests
    * of different slices can share Raft commits.
    */

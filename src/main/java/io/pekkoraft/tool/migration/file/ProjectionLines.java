@@ -79,10 +79,13 @@ final class ProjectionLines {
 
   /**
    * Converts the exported state of one projection instance (the part of a projection that has one
-   * {@code ProjectionId}). When both the projection and an instance have a request to pause or
-   * resume, the later request applies. An export contains the effective value for each instance, so
-   * the instance's request must apply. It is therefore stored as if it had been made at offset 2,
-   * and the projection's request as if it had been made at offset 1.
+   * {@code ProjectionId}).
+   *
+   * <p>The event store keeps a request to pause or resume both for the whole projection and for
+   * each instance, together with the offset at which the request was written. The request with the
+   * higher offset applies. An export contains only the resulting value for each instance, so the
+   * instance's request must win. It is therefore stored with the artificial offset 2, and {@link
+   * #write} stores the projection's request with the offset 1.
    */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =
@@ -219,8 +222,10 @@ final class ProjectionLines {
   }
 
   /**
-   * Returns the newest release of the application that has written to the view. An export does not
-   * record a version for each row, so all rows are imported with the version of this release.
+   * Returns the newest release of the application that has written to the view. The application
+   * gives its view a version number, which is stored with each row so that an older release does
+   * not overwrite newer rows. An export does not record a version for each row, so all rows are
+   * imported with the version of this release.
    */
   private Release release() {
     return line.view()

@@ -51,9 +51,11 @@ public final class CopyToJdbc {
   private final OffsetRenumbering numbers;
 
   /**
-   * The file that preserves {@link OffsetRenumbering#base}, the highest offset that the copy keeps
-   * unchanged, for later runs. The base depends on the offsets of the projections, so a later run
-   * could not compute it again after these offsets have been translated.
+   * The file that preserves {@link OffsetRenumbering#base} for later runs. The copy keeps the
+   * offsets up to the base unchanged, and replaces higher offsets with the consecutive numbers
+   * after it. The base depends on the offsets that the projections have stored, and {@link
+   * #translateOffsets} overwrites these offsets, so a later run could not compute the same base
+   * again.
    */
   private final ChecksummedFile savedBase;
 

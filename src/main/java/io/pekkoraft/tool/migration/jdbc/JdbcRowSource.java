@@ -117,8 +117,9 @@ public record JdbcRowSource(
 
     private EntityItem event(ResultSet row) throws SQLException, IOException {
       var number = row.getLong("sequence_number");
-      // Check the column "deleted" before decoding the event, because a blob of the legacy schema
-      // does not record the deletion.
+      // Check the column "deleted" before decoding the event. The plugin sets only this column when
+      // it marks an event as deleted, so a blob of the legacy schema would still decode as a live
+      // event.
       if (row.getBoolean("deleted")) {
         return new EntityItem.Deletion(number);
       } else if (!tables.isLegacy(Part.EVENTS)) {
@@ -140,9 +141,9 @@ public record JdbcRowSource(
     }
 
     /**
-     * Splits the tags of an event in the legacy schema. Different spellings are not merged here,
-     * because the plugin compares these tags in the JVM, where the database's collation does not
-     * apply.
+     * Splits the tags of an event in the legacy schema. Unlike in {@link #tagsOf}, spellings that
+     * MySQL treats as equal are not merged here, because the plugin compares these tags in the JVM,
+     * where the database's collation does not apply.
      */
     private Set<String> legacyTags(@Nullable String joined) {
       if (joined == null) {

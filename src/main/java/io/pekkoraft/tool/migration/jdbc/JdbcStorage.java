@@ -214,8 +214,10 @@ public final class JdbcStorage {
   }
 
   /**
-   * Assigns the next value of the journal's sequence as the offset of a deletion, and returns any
-   * other row unchanged. No query returns a deletion, so any unused offset is suitable.
+   * Assigns the next value of the journal's sequence as the offset of an {@link
+   * EntityItem.Deletion}, and returns any other row unchanged. A {@code Deletion} is stored as a
+   * dummy event whose column {@code deleted} is set, so it needs a value for {@code ordering}. No
+   * query returns such an event, so any unused offset is suitable.
    */
   private SourceRow withOffset(SourceRow row) {
     var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";

@@ -179,8 +179,10 @@ public final class JdbcTables {
   void check(SourceFindings findings) {
     unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
     if (parts.containsKey(Part.EVENTS)) {
-      // Report only ids with several rows that are marked as deleted. Newer versions of the plugin
-      // keep one such row, to preserve its sequence number.
+      // Old versions of the plugin kept all deleted events as rows with the column "deleted" set,
+      // and their queries still returned these rows. Newer versions keep only the last such row of
+      // an id, to preserve its sequence number. Therefore report only the ids that have several
+      // such rows.
       var query = "SELECT persistence_id FROM %s WHERE deleted GROUP BY 1 HAVING count(*) > 1";
       database.stream(
           sql(query, parts.get(Part.EVENTS)),
@@ -197,10 +199,12 @@ public final class JdbcTables {
   }
 
   /**
-   * Returns a text that identifies the source by its first table and its database. In PostgreSQL,
-   * the text contains the table's OID rather than its name, because the row hashes with which an
-   * earlier run of the import has recorded what it copied cannot be compared with the hashes of a
-   * different table.
+   * Returns a text that identifies the source by its database and by its journal table, or by its
+   * snapshot or state table if it has no journal table. An import continues an earlier run only if
+   * this text is unchanged. In PostgreSQL, the text contains the table's OID rather than its name,
+   * so that a table that was dropped and re-created counts as a different source. {@link
+   * JdbcSource} detects changed rows by the ids of the transactions that wrote them, and these ids
+   * cannot be compared between two tables.
    */
   String identity() {
     return database.value(

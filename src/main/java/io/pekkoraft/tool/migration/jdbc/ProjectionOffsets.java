@@ -65,9 +65,10 @@ public record ProjectionOffsets(
         }
         var readsJournal =
             projection.instance(stored.key()).filter(it -> !it.sources().isEmpty()).isPresent();
-        // Do not translate the offset of a view. The view's rows are not copied, so the application
-        // returns to the SQL table that the view had replaced. That table has not been updated
-        // since, so its projection must continue from the offset at which it stopped.
+        // Do not translate the offset of a projection that fills a view. The view's rows are not
+        // copied, so the application must return to the SQL table that it used as its read model
+        // before it migrated to the event store. That table has not been updated since, so its
+        // projection must continue from the old offset that is still in the offset table.
         var offset =
             stored
                 .value()
@@ -100,8 +101,9 @@ public record ProjectionOffsets(
     var continued = new LinkedHashMap<List<String>, Long>();
     for (var position : positions) {
       var id = List.of(position.name, position.key);
-      // If an instance has two offsets, use the later offset. An instance that was converted to a
-      // RaftProjection has left an older offset in the table.
+      // An instance may have an offset both in the offset table and in the event store, if the
+      // application converted it from a JdbcProjection to a RaftProjection. The offset in the table
+      // is then outdated, so use the later of the two.
       position.offset.ifPresentOrElse(
           offset ->
               continued.merge(

@@ -29,9 +29,16 @@ record CutLinks(
     PlacementTable table, List<MemberState> members, List<Link> links, Map<Integer, Long> present) {
   /**
    * Returns the member to evict, chosen among the members that have a cut link and are not needed
-   * for the quorum that grants the leases. The criteria are, in this order: the most Raft groups
-   * (not counting those of {@code ClusterRaft}) keep a quorum without the member, the member has
-   * the most cut links, it is still joining, it has no data directory, and it is the youngest.
+   * for the quorum that grants the leases ({@link LeaseQuorum}). The method prefers, in this order:
+   *
+   * <ol>
+   *   <li>the member without which the most Raft groups keep a quorum, not counting the groups that
+   *       {@code ClusterRaft} runs for the application's state machines,
+   *   <li>the member with the most cut links,
+   *   <li>a member that is still joining,
+   *   <li>a member without a data directory,
+   *   <li>the youngest member.
+   * </ol>
    *
    * <p>The result is empty if there is no such member. It is also empty if the lease quorum needs
    * both ends of some link, because evicting either end would make all members lose their leases
@@ -47,8 +54,9 @@ record CutLinks(
         .max(
             Comparator.comparingLong(this::quorumsWithout)
                 .thenComparingLong(this::cutsOf)
-                // Prefer a joining member, so that an evicted member that restarts while the link
-                // is still cut is chosen again.
+                // Prefer a joining member. An evicted member that restarts while the link is still
+                // cut is joining, and should be evicted again instead of the member at the other
+                // end.
                 .thenComparing(member -> member.status() == MemberState.Status.JOINING)
                 .thenComparing(member -> !present.containsValue(member.uid()))
                 .thenComparingInt(members::indexOf));

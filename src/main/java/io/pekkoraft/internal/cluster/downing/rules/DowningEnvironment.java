@@ -73,8 +73,10 @@ public interface DowningEnvironment {
   Map<Integer, Long> presentDataDirs();
 
   /**
-   * Proposes to record the eviction of {@code member} in the placement table. The proposal takes
-   * effect only if {@code number} is still the next {@link Eviction#number} in the table.
+   * Proposes to record the eviction of {@code member} in the placement table. Evictions are
+   * numbered consecutively, and the proposal takes effect only if {@code number} is still the next
+   * {@link Eviction#number} in the table. A decision that was made before another eviction
+   * therefore has no effect.
    */
   CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason);
 

@@ -81,8 +81,8 @@ public final class DowningNode {
   private final LongSupplier clock;
 
   /**
-   * Tracks how long each eviction has been due. This node proposes an eviction when that time
-   * reaches the node's delay (see {@link #PROPOSER_DELAY}).
+   * Tracks how long this node has considered each eviction necessary. This node proposes an
+   * eviction when that time reaches the node's delay (see {@link #PROPOSER_DELAY}).
    */
   private final ConditionDurations<Proposal> proposalAges = new ConditionDurations<>();
 
@@ -128,8 +128,8 @@ public final class DowningNode {
   private boolean hasDownedSelf;
 
   /**
-   * An eviction to propose. The proposal takes effect only if {@code number} is still the next
-   * eviction number in the placement table.
+   * An eviction to propose. The placement table numbers its evictions consecutively, and the
+   * proposal takes effect only if {@code number} is still the next number.
    */
   private record Proposal(long number, NodeIncarnation member, Reason reason) {}
 
@@ -187,9 +187,10 @@ public final class DowningNode {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // After a long pause of this process, extend its own lease once. If the node is a voter, also
-    // give the other members time to renew their leases. A shorter pause needs no special handling,
-    // because a lease outlasts it.
+    // A long gap between two ticks means that this process was paused, for example by garbage
+    // collection. Extend this node's lease once, so that the node has time to renew it. If the node
+    // is a voter, also give the other members time to renew their leases. A shorter pause needs no
+    // special handling, because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -376,11 +377,14 @@ public final class DowningNode {
   /**
    * Returns the uids of the evicted or exiting members that have stopped and may be removed now.
    *
-   * <p>The removal waits until the remaining members have seen the eviction, because they fence the
-   * evicted member when they recover its entities, and they can fence only a member whose eviction
-   * they have seen. The removal also waits if {@link #letsOthersGoFirst} is true. The wait is
-   * limited to the duration of one lease, so a member that cannot save the placement table delays
-   * the failover by no more than that.
+   * <p>The removal waits until the remaining members have seen the eviction. When they recover the
+   * evicted member's entities, they make the event store reject that member's requests, which they
+   * can do only if they know of its eviction. The removal also waits if {@link #letsOthersGoFirst}
+   * is true.
+   *
+   * <p>A member sees an eviction only after it has saved the new placement table to its disk. The
+   * wait is limited to the duration of one lease, so a member with a failed disk delays the
+   * failover by no more than that.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =
@@ -400,8 +404,9 @@ public final class DowningNode {
 
   /**
    * Returns true if this node is still joining and should leave the downing to a member that is up.
-   * Pekko does not wait for a joining node to see that a downed member has been replaced by its
-   * restarted node. With such an outdated view, this node could down the restarted node.
+   * Pekko does not wait for a joining node to see a membership change. This node may therefore
+   * still see a member that Pekko has already removed and replaced by a restarted node at the same
+   * address. Because Pekko downs by address, this node could then down the restarted node.
    */
   private boolean letsOthersGoFirst(List<MemberState> members) {
     return members.stream().anyMatch(it -> it.node().equals(self) && it.status() == Status.JOINING)

@@ -46,7 +46,7 @@ final class LeaseGrantor {
   /**
    * The time by which all leases that this grantor has no record of have certainly expired, and
    * their holders have had time to stop. Such leases were granted by this voter before a restart,
-   * or by former voters.
+   * or by other voters before the set of voters changed.
    */
   private long unknownGrantsExpireAt;
 
@@ -98,7 +98,8 @@ final class LeaseGrantor {
   /**
    * Handles the end of a long pause of this process. The members could not renew their leases with
    * this voter during the pause, so they are given the duration of one lease before they count as
-   * overdue. The timing of cut links also restarts.
+   * overdue. The time for which two members have been unable to reach each other (see {@link
+   * #cutLinks}) is also measured from zero again.
    */
   void onResumed(long now) {
     noneOverdueUntil = now + settings.lease().toNanos();
@@ -136,12 +137,12 @@ final class LeaseGrantor {
   /**
    * Records that a renewal has named {@code suspect} as a member that may have to be removed. If
    * the suspect has never held a lease and was not already suspected, this method also sets its
-   * deadline.
+   * deadline, the time from which it may be evicted ({@link Grantee#dueAt}).
    *
    * <p>A member without a lease keeps running for the longest lease duration after it last saw all
    * members reachable (see {@link MemberLease#onNothingUnreachable}). The deadline allows for that
    * time plus one more configured lease, because the suspect's own failure detector may notice the
-   * partition later than the reporting member did.
+   * network partition later than the reporting member did.
    */
   private void onSuspected(Grantee suspect, long now) {
     if (!suspect.isHolder && now >= suspect.suspectedUntil) {

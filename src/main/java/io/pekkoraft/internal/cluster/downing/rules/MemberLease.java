@@ -27,8 +27,9 @@ import java.util.function.ToLongFunction;
 final class MemberLease {
   /**
    * The factor by which the longest recent gap between successful renewals is multiplied to compute
-   * the lease duration to request. The result is limited to the range from the configured lease to
-   * the maximum lease.
+   * the lease duration to request. A node whose renewals are slow thus requests a longer lease. The
+   * result is limited to the range from the configured lease to {@link
+   * DowningSettings#maxLeaseNanos}.
    */
   private static final int GAPS_PER_LEASE = 4;
 
@@ -76,9 +77,9 @@ final class MemberLease {
   private boolean isHeld;
 
   /**
-   * True if a voter has reported that this member is evicted. The flag is also set if the member
-   * has missed more evictions than the placement table keeps, because its own eviction may have
-   * been dropped from the table.
+   * True if a voter has reported that this member is evicted. The flag is also set if more
+   * evictions have happened since this member's last grant than the placement table keeps. The
+   * member may then have been evicted, and the voters may have forgotten that eviction.
    */
   private boolean isRefused;
 
@@ -105,8 +106,9 @@ final class MemberLease {
         grant.voter(), grant, (known, next) -> known.sentAt() > next.sentAt() ? known : next);
     var renewed = reached(Grant::sentAt);
     if (renewed > renewedAt) {
-      // Record the maximum gap for the first grant, so that a new member starts with the longest
-      // lease, because a starting JVM is slow.
+      // The first grant has no preceding gap. Record the longest lease duration as its gap, so that
+      // nanosToRequest keeps requesting the longest lease for a while, because a starting JVM is
+      // slow.
       var gap = isHeld ? now - Math.max(renewedAt, skippedAt) : settings.maxLeaseNanos();
       gaps.add(Duration.ofNanos(gap), now);
       renewedAt = renewed;

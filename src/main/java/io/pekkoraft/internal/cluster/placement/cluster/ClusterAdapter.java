@@ -26,7 +26,7 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";
 
   // These classes are referenced by name, because BootstrapDecider needs optional dependencies, and
-  // QuorumDowningProvider is in a higher layer.
+  // because the package of QuorumDowningProvider depends on this package.
   private static final String DECIDER =
       "io.pekkoraft.internal.cluster.placement.cluster.BootstrapDecider";
   private static final String PROVIDER =

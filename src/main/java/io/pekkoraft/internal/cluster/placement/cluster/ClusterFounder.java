@@ -47,7 +47,9 @@ final class ClusterFounder {
 
   /**
    * How long the founding member waits if no former member can still hold a lease. This gives a
-   * member that joined too late to be recorded in the table the time to send a report.
+   * member that joined too late to be recorded in the table the time to send a report (the
+   * description of itself that each node gossips), which shows that the former cluster still
+   * exists.
    */
   private static final Duration REPORT_TIME = Duration.ofSeconds(1);
 

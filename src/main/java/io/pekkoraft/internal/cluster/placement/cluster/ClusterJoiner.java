@@ -101,10 +101,10 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Returns true if a node that later forms a replacement cluster would first wait for this node to
-   * stop (see {@link FoundingRules#isKnownToFounders}). The result is always true with the downing
-   * provider of another library, because the placement group then neither replaces clusters nor
-   * records members.
+   * Returns true if a node that later forms a new Pekko Cluster in place of this node's cluster
+   * would first wait for this node to stop (see {@link FoundingRules#isKnownToFounders}). The
+   * result is always true with the downing provider of another library, because the placement group
+   * then neither replaces clusters nor records members.
    */
   public boolean isKnownToFounders(NodeDirectory directory, PlacementTable table) {
     return cluster.provider() == Provider.OTHER
@@ -113,11 +113,11 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Joins or forms a cluster through the seed nodes while this node has no placement table. Only
-   * the very first cluster is formed without a commit in the placement group. A missing table does
-   * not prove that this is the first start, because the node may have lost its disk, or may have no
-   * data directory. The first seed node therefore forms a cluster only after all seed nodes have
-   * reported that they have no table.
+   * Joins or forms a cluster through the seed nodes while this node has no placement table. Every
+   * cluster except the very first is formed only after the placement group has committed that
+   * decision (see {@link ClusterFounder}). A missing table does not prove that this is the first
+   * start, because the node may have lost its disk, or may have no data directory. The first seed
+   * node therefore forms a cluster only after all seed nodes have reported that they have no table.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {
     var self = directory.self().address();
@@ -138,9 +138,10 @@ public final class ClusterJoiner {
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
-    // Restrict Cluster Bootstrap to joining only if some node with this table has a data directory.
-    // A node without a data directory may have kept its table while all directories were emptied,
-    // and Bootstrap must then be able to form a new cluster.
+    // Forbid Cluster Bootstrap to form a new cluster if any node with this table has a data
+    // directory, because the placement group then decides when a cluster is formed. If no such node
+    // has a directory, the table may be left over from before all directories were emptied. The
+    // placement group is then gone, and Bootstrap must be able to form a new cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
@@ -198,8 +199,9 @@ public final class ClusterJoiner {
           cluster.discovered().members().stream().filter(node -> !node.equals(self)).toList(),
           nowNanos);
     } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
-      // The first seed node makes this call only to replace an attempt with other targets, because
-      // a retry would restart the timeout after which that node forms a new cluster.
+      // Pekko lets the first seed node form a new cluster if no other seed node responds within
+      // seed-node-timeout, and each call restarts that timeout. The first seed node therefore never
+      // retries, and makes this call only to replace an attempt that had other targets.
       join(seeds, nowNanos);
     }
   }

@@ -83,9 +83,10 @@ record FoundingRules(ClusterRules rules) {
   /**
    * Returns the addresses of the nodes that may still hold a member lease of a replaced cluster.
    * These are the former members that are not known to have restarted, and the nodes of unreachable
-   * data directories that are not marked as lost, because such a node may have joined too late to
-   * be recorded. A directory that was restored from a backup may have no address yet, and is then
-   * listed by its node name.
+   * data directories, because such a node may have joined too late to be recorded as a member.
+   * Directories that the table marks as lost (given up after a long absence) are not considered. A
+   * directory that was restored from a backup may have no address yet, and is then listed by its
+   * node name.
    */
   List<String> possibleLeaseHolders() {
     var present = rules.directory().present();

@@ -175,9 +175,10 @@ public final class NodeRoster {
   }
 
   /**
-   * Returns true if the status should show this eviction for the node. Replacing a whole cluster,
-   * as happens at a restart of all nodes, evicts every former member. Such an eviction is shown
-   * only if the evicted process is still running.
+   * Returns true if the status should show this eviction for the node. When a new Pekko Cluster
+   * replaces the former one, as happens at a restart of all nodes, every former member is evicted
+   * as a precaution. Such an eviction does not indicate a failure, so it is shown only if the
+   * evicted process is still running.
    */
   private static boolean isShown(Eviction eviction, Sighting node) {
     return !eviction.reason().isReplacement()

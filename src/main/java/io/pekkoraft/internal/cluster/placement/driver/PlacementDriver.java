@@ -55,8 +55,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * How long a data directory must have been reachable before the driver transfers leadership to
-   * its replicas. The delay lets the directory's node finish starting.
+   * How long a data directory (the storage of one node) must have been reachable before the driver
+   * transfers leadership to its replicas. The delay lets the directory's node finish starting.
    */
   private static final Duration WARM_UP = Duration.ofSeconds(3);
 
@@ -285,8 +285,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var next = setup.rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
-      // Forget any earlier result, because a cancelled move may be planned again before it has been
-      // removed from the stored table.
+      // Forget any earlier result of the same move. This round may have applied the cancellation of
+      // a move and then planned that move again, and the old result would cancel the new move too.
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
@@ -379,8 +379,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   /**
    * Returns true if the move may proceed to the step that changes the group's voters. A move of the
    * placement group must wait until a quorum of that group's voters has saved a table that contains
-   * the move. The reason is that these voters grant the member leases (the time-limited permissions
-   * of cluster members to keep running) according to their own copies of the table.
+   * the move.
+   *
+   * <p>These voters also grant the member leases (the time-limited permissions of cluster members
+   * to keep running), and their own copies of the table determine who counts toward a lease quorum.
+   * Without the wait, voters that do not know of the move could still grant leases as a quorum of
+   * the old voters. See {@code LeaseQuorum}.
    */
   private boolean mayChangeVoters(Move move) {
     var current = table.orElseThrow();

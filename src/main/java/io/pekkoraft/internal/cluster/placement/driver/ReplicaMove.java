@@ -96,8 +96,9 @@ record ReplicaMove(
    *
    * <p>A driver whose process was paused may still hold a move that finished long ago and has since
    * been reversed. The table is therefore checked after the group's configuration has been read. If
-   * the move completes after this check, it has changed that configuration, and the group rejects
-   * the step. If the move is cancelled after the check, at most a learner is left behind.
+   * another driver completes the move after this check, the configuration has a new version, and
+   * the group rejects this step's membership change, which names the old version. If the move is
+   * cancelled after the check, at most a learner is left behind.
    */
   CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return step instanceof Report

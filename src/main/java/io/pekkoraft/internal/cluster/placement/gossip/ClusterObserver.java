@@ -25,9 +25,10 @@ import org.apache.pekko.actor.Address;
  */
 public final class ClusterObserver {
   /**
-   * How long a data directory must be away before it counts as departed, if its node is no longer a
-   * member of the Pekko Cluster. The driver removes a departed directory from the table if it is
-   * draining or lost and has no replicas left.
+   * How long a data directory must be away before it counts as <em>departed</em>, if its node is no
+   * longer a member of the Pekko Cluster. The driver removes a departed directory from the table if
+   * the directory has no replicas left, and is either lost or draining (being emptied at an
+   * operator's request).
    */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
@@ -35,8 +36,10 @@ public final class ClusterObserver {
 
   /**
    * The uid of the process that uses each data directory, by directory number. The entry is no
-   * longer updated once the directory is drained, so a different uid then shows that the
-   * directory's node has restarted.
+   * longer updated once the directory is drained (all its replicas have been moved away so that it
+   * can be removed). A different uid then shows that the directory's node has restarted. Such a
+   * directory counts as departed, so that it is removed from the table and added again as a new
+   * directory.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 
@@ -51,9 +54,9 @@ public final class ClusterObserver {
     var nodes = directory.present();
     var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Count the time only while a majority of the directories is present, so that the last nodes to
-    // return after an outage are not declared lost. Also do not count it while another node can
-    // reach the directory, because then only this node's connection has failed.
+    // Count the time only while a majority of the directories is present (not away), so that the
+    // last nodes to return after an outage are not declared lost. Also do not count it while
+    // another node can reach the directory, because then only this node's connection has failed.
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var hasMajority = PlacementRules.isMajorityPresent(table, absent);

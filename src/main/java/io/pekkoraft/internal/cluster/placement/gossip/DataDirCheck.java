@@ -30,8 +30,8 @@ public final class DataDirCheck {
 
   /**
    * Orders nodes with different placement tables by the number of data directories that they can
-   * reach, and then by the number that their table expects. If two clusters meet, the nodes of the
-   * larger cluster keep running.
+   * reach, and then by the number of directories that their table lists and does not mark as lost.
+   * If two clusters meet, the nodes of the larger cluster keep running.
    */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())
@@ -123,11 +123,12 @@ public final class DataDirCheck {
   }
 
   /**
-   * Returns true if the other node has the placement table of a different cluster, and this node
-   * has to give way. The other node prevails only if it can reach a majority of its table's data
-   * directories, so that a single disk from another cluster cannot stop a running cluster. Its
-   * cluster must also be the larger one. If two equally large clusters meet in one Pekko Cluster,
-   * the table of the oldest member wins, and the table id breaks any remaining tie.
+   * Returns true if the other node has the placement table of a different cluster, and this node's
+   * data directory must therefore be rejected. The other node prevails only if it can reach a
+   * majority of its table's data directories, so that a single disk from another cluster cannot
+   * stop a running cluster. Its cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}).
+   * If the sizes are equal and both nodes are members of one Pekko Cluster, the table of the oldest
+   * member wins. The table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

@@ -54,9 +54,10 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   }
 
   /**
-   * Returns true if this node's first placement table (version 0) can never be committed. That is
-   * the case if one of the founding members of the table's placement group has a different first
-   * table with a higher rank (see {@link NodeReport.TableSummary#outranks}).
+   * Returns true if this node's first placement table (version 0) can never be committed. A
+   * placement group bootstraps only when all its founding members, which the table names, take
+   * part. The table is therefore blocked if one of these members has a different first table with a
+   * higher rank (see {@link NodeReport.TableSummary#outranks}).
    *
    * <p>Such a member has never taken part in bootstrapping this table's placement group, because a
    * node replaces its first table with another first table only when this method returns true, and

@@ -190,8 +190,9 @@ public final class NodeGossip {
   /**
    * Returns the address of the last stranger (see {@link #receive}) that has contacted this process
    * and has a data directory with a committed placement table. Such a node shows that a cluster
-   * with data already exists. The address is never forgotten, because a node that has lost its
-   * quorum shuts down, and may take a long time to restart.
+   * with data already exists, so this node must not create a new, empty cluster. The address is
+   * kept even if the stranger stops sending, because a node that cannot reach a quorum of its
+   * cluster shuts down, and may take a long time to restart.
    */
   public Optional<Address> storingStranger() {
     return storingStranger;
@@ -212,8 +213,9 @@ public final class NodeGossip {
 
   /**
    * Returns true if this node should include its placement table in a message to the given node.
-   * Only nodes with a data directory pass tables on, because any other node may have kept a table
-   * from before the directories were emptied or restored.
+   * Only nodes with a data directory pass tables on, because a node without a directory may have
+   * kept running, with its old table, while an operator emptied all data directories or restored
+   * them from a backup.
    */
   private boolean needsTable(NodeReport receiver) {
     return self.dataDir().isPresent()
@@ -236,8 +238,8 @@ public final class NodeGossip {
 
   /**
    * Returns the last reports of the nodes that are currently reachable. A node is reachable if it
-   * has sent a report within {@link #REPORT_TIMEOUT} and answers pings. A node with the placement
-   * table of another cluster does not have to answer pings.
+   * has sent a report within {@link #REPORT_TIMEOUT} and answers the transport's pings. A node with
+   * the placement table of another cluster does not have to answer pings.
    */
   public List<NodeReport> reached(long now) {
     return reports.values().stream()

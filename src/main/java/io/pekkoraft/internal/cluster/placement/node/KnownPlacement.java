@@ -58,8 +58,9 @@ public final class KnownPlacement implements PeerLocator {
   /**
    * Publishes the current placement table and the locations of the peers.
    *
-   * @param owners the report of the process that is accepted as the owner of each data directory,
-   *     by directory id
+   * @param owners the report of the one process that this node accepts as the user of each data
+   *     directory, by directory id. A second process can report the same id if a disk was copied
+   *     (see {@code DataDirOwners})
    * @param known the last reports of the other nodes
    * @param contacts the addresses of the nodes that may send requests to this node
    */
@@ -92,8 +93,8 @@ public final class KnownPlacement implements PeerLocator {
   /**
    * Returns the address of the given node and, if that node shares this node's table, the addresses
    * of the data directories that it can reach. The transport pings all these addresses. A directory
-   * that only the other node can reach is included, because the pings discover a node that can
-   * relay messages to it.
+   * that only the given node can reach is included, because the transport can relay messages
+   * through a third node, and uses the pings to find such a node.
    */
   private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
     var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
@@ -162,10 +163,13 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the future that completes when this node's Pekko Cluster is known to use the same
-   * placement table, and the table records this node or its data directory. The second condition
-   * ensures that a node that later forms a replacement cluster waits for this node to stop. It does
-   * not apply with the downing provider of another library. See {@code Placement.clusterVerified}.
+   * Returns the future that completes when the other members of this node's Pekko Cluster are known
+   * to use the same placement table, and the table records this node or its data directory.
+   *
+   * <p>If no member of the Pekko Cluster can be reached, another node forms a new cluster, after
+   * waiting until the nodes that the table records must have stopped. The second condition ensures
+   * that it also waits for this node. That condition does not apply with the downing provider of
+   * another library. See {@code Placement.clusterVerified}.
    */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;
@@ -262,8 +266,8 @@ public final class KnownPlacement implements PeerLocator {
   /**
    * Returns true for a machine group (a group that runs a state machine of the application) that is
    * still being bootstrapped, or whose state machine is initialized on too few nodes for a quorum.
-   * Such a group must not keep this node from being ready, because a rollout that adds or removes
-   * the state machine could then never continue.
+   * Such a group must not keep this node from being ready. A rollout that adds or removes the state
+   * machine updates the next node only when this node is ready, so it could then never continue.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

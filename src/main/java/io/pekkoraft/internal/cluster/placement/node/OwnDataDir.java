@@ -75,7 +75,8 @@ public final class OwnDataDir {
   /**
    * Loads the directory's id and its saved placement table. No peer is started yet.
    *
-   * @param machine creates the state machine for a replica of an event group
+   * @param machine creates the state machine for a replica of an event group (a Raft group that
+   *     stores a share of the event store's entities)
    */
   public OwnDataDir(
       ActorSystem<?> system,
@@ -113,9 +114,10 @@ public final class OwnDataDir {
   }
 
   /**
-   * Saves a placement table (see {@link SavedPlacement#save}). If the table has a different id, it
-   * replaces an uncommitted first table. All peers are then stopped, because they were started with
-   * the founding members of the replaced table.
+   * Saves a placement table (see {@link SavedPlacement#save}). A table with a different id can only
+   * replace the first table of a new cluster, before that table has been committed. This happens if
+   * two nodes have each created a first table. All peers are then stopped, because they were
+   * started with the founding members of the replaced table.
    */
   void save(PlacementTable table) {
     var replacesFirstTable = savedTable().filter(old -> !old.id().equals(table.id())).isPresent();
@@ -126,9 +128,11 @@ public final class OwnDataDir {
   }
 
   /**
-   * Starts as many of the assigned peers as the {@link StartThrottle} allows. If the data directory
-   * has been given a new number in the table, the peers that still run under the old number are
-   * stopped first.
+   * Starts as many of the assigned peers as the {@link StartThrottle} allows.
+   *
+   * <p>The table identifies each data directory by a number, from which the ids of the directory's
+   * peers are derived. A directory that was removed from the table and added again has a new
+   * number. The peers that still run under the old number are then stopped first.
    */
   void startPeers(int dataDir, long nowNanos) {
     replicas.stopAllExcept(Optional.of(dataDir));
@@ -299,8 +303,8 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes a peer whose machine group is no longer in the table, without asking the
-   * group for confirmation. Either an operator has deleted the group, or the group has never served
-   * requests.
+   * group for confirmation. No data that is still needed can be lost, because a group leaves the
+   * table only if an operator deletes it, or if it has never served requests.
    */
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas

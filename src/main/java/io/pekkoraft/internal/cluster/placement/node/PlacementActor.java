@@ -116,8 +116,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private static final Duration JOIN_TIME = Duration.ofSeconds(5);
 
   /**
-   * The number of contacts from which a changed report is handled on the next tick instead of
-   * immediately. See {@link #reconcileSoon}.
+   * The minimum number of {@link #contacts} at which the actor handles a changed report on the next
+   * tick instead of immediately. See {@link #reconcileSoon}.
    */
   private static final int LARGE_CLUSTER_NODES = 8;
 
@@ -357,9 +357,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Returns true if no tick may be skipped, because this node is still starting, has been rejected,
-   * has a pending warning, has not joined the Pekko Cluster, or cannot reach an expected data
-   * directory.
+   * Returns true if no tick may be skipped. That is the case if this node is still starting, has
+   * been rejected, is timing a condition for a warning in the {@link ThrottledLog}, has not joined
+   * the Pekko Cluster, or cannot reach a data directory that the table does not mark as lost.
    */
   private boolean isWaiting() {
     return known.problem().isPresent()
@@ -511,11 +511,16 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Allows this node to send requests to the groups once two conditions hold. A table loaded from
-   * disk must be confirmed to be the table that the node's Pekko Cluster uses. In addition, the
-   * table must record this node or its data directory, so that a node that later forms a
-   * replacement cluster waits for this node to stop. The second condition does not apply with the
-   * downing provider of another library (see {@link ClusterJoiner#isKnownToFounders}).
+   * Allows this node to send requests to the groups once two conditions hold:
+   *
+   * <ul>
+   *   <li>If the table was loaded from disk, the {@linkplain #oldestStoringMember oldest storing
+   *       member} of the node's Pekko Cluster must report a table with the same id.
+   *   <li>The table must record this node or its data directory. If no member of the Pekko Cluster
+   *       can be reached, another node forms a new cluster, after waiting until the nodes that the
+   *       table records must have stopped. This condition does not apply with the downing provider
+   *       of another library (see {@link ClusterJoiner#isKnownToFounders}).
+   * </ul>
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
@@ -577,12 +582,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * These <em>machine groups</em> are the Raft groups that run the application's own state
    * machines.
    *
-   * <p>When this node learns that such a group has been deleted, it unregisters the state machine
-   * only if the group's existence was confirmed in this way. Otherwise the deletion may have
-   * happened before the initialization, which then asks for a new group (see {@link
-   * InitializedMachines#onGroupDeleted}). Neither this node's table nor gossip can give the
-   * confirmation, because even a new leader of the placement group may have an outdated copy of the
-   * table.
+   * <p>When this node learns that such a group has been deleted, it must know whether the deletion
+   * came after the application's call of {@code ClusterRaft.init}. If this check has found the
+   * group, the deletion came later, and the node unregisters the state machine. Otherwise the
+   * deletion may have come first. The call then asks for a new group, so the state machine stays
+   * registered (see {@link InitializedMachines#onGroupDeleted}).
+   *
+   * <p>The check needs a read through Raft. This node's table and the tables from gossip are not
+   * sufficient, because even the node of a new leader of the placement group may have an outdated
+   * copy.
    */
   private void checkMachineGroups(PlacementTable current) {
     var machines = known.machines().notSeenWithGroup();

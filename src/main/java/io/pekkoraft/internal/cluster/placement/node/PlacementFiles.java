@@ -107,8 +107,9 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * Replaces the saved placement. The format version recorded in the data directory is first raised
-   * to the table's format version.
+   * Replaces the saved placement. The method first raises the data directory's {@link FormatMarker}
+   * to the table's format version, so that a release that does not support that version rejects the
+   * directory.
    *
    * @throws UncheckedIOException if the file cannot be written
    */

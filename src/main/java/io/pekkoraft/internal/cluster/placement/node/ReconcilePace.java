@@ -13,8 +13,8 @@ package io.pekkoraft.internal.cluster.placement.node;
 final class ReconcilePace<I> {
   /**
    * The number of ticks without a change after which the actor starts to skip ticks. This period is
-   * longer than the timeouts that follow a change, such as the time until a node that has left the
-   * cluster counts as departed.
+   * longer than the timeouts that start with a change, so that skipped ticks do not delay them. An
+   * example is the time that {@code ClusterObserver} waits after a node has left the cluster.
    */
   private static final int TICKS_UNTIL_STEADY = 40;
 

@@ -65,9 +65,9 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Stops the replicas that are not yet known to belong to their group's current recovery
-   * generation, and starts to rebuild or delete those among them that should run on this node. The
-   * work is asynchronous, so call this method repeatedly.
+   * Stops the replicas that are not yet known to have their group's current id (the id in its
+   * {@link RecoveryGeneration}). If such a replica should run on this node, the method also starts
+   * to rebuild or delete it. The work is asynchronous, so call this method repeatedly.
    *
    * @param startable the groups that should have a running replica in this data directory
    * @return the groups whose replicas must not start yet
@@ -137,13 +137,14 @@ final class RecoveredGroupCheck {
   /**
    * Returns true if the target of a replica move (the new peer to which a replica is being moved)
    * may erase a Raft journal that does not belong to the current group, and then start, although
-   * that group has no leader. If the group has lost its quorum, the next recovery needs the status
-   * of this peer, so waiting for a leader would block that recovery forever.
+   * that group has no leader. If the group has lost its quorum again, the next recovery needs the
+   * Raft status of this peer, which the peer reports only while it runs. Waiting for a leader would
+   * then block that recovery forever.
    *
    * <p>Erasing is safe in two cases. A peer that has never joined a group has no data, even if an
-   * earlier start has stored its identity. An outdated replica is no longer needed once the current
-   * group has completed a move, which the table records by setting the founding member's data
-   * directory number in the {@link RecoveryGeneration} to 0.
+   * earlier start has stored its {@link PeerIdentity}. An outdated replica is no longer needed once
+   * the current group has completed a move, because the founding member's data has then been copied
+   * to another node. The table records this by setting {@link RecoveryGeneration#founder} to 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {

@@ -92,8 +92,10 @@ final class SavedPlacement {
    */
   void save(PlacementTable next) {
     var removed = removedNames();
-    // If the table id changes, an uncommitted first table is being replaced. Do not list its peers
-    // as removed, because no group could ever confirm their removal.
+    // The table id changes only if two nodes of a new cluster have each created a first table, and
+    // one of these uncommitted tables replaces the other. Do not list the peers of the replaced
+    // table as removed: OwnDataDir deletes a removed peer only after its group has confirmed the
+    // removal, and the groups of that table never formed.
     table()
         .filter(before -> before.id().equals(next.id()))
         .ifPresent(before -> removed.addAll(peersIn(before)));

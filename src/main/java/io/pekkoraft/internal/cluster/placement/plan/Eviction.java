@@ -10,8 +10,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param number the sequence number of this eviction in its placement table, starting at 1
  * @param timeMillis when the eviction was decided, in milliseconds since 1970. The time is only
  *     information for operators
- * @param replacements how many of the evictions so far, including this eviction, are {@linkplain
- *     Reason#isReplacement replacements} of a whole cluster rather than signs of a failure
+ * @param replacements how many of the evictions so far, including this eviction, were only
+ *     precautions because a new Pekko Cluster replaced the former one (see {@link
+ *     Reason#isReplacement}). The other evictions are signs of a failure
  */
 public record Eviction(
     long number,

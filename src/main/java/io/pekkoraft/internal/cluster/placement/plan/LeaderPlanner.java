@@ -85,10 +85,10 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Returns the transfer targets to use if the replica that {@code move} takes away is the leader
-   * of its group. The data directory that leads the fewest groups relative to its capacity comes
-   * first. With any other target, the leadership would soon be transferred again to restore the
-   * balance.
+   * Returns the numbers of the data directories to which leadership can be transferred if the
+   * replica that {@code move} takes away is the leader of its group. The directory that leads the
+   * fewest groups relative to its capacity comes first, because a transfer to a more loaded
+   * directory would soon need another transfer to restore the balance.
    */
   public List<Integer> successorsFor(Move move) {
     return table.groups().get(move.group()).stream()
@@ -100,8 +100,8 @@ public final class LeaderPlanner {
   /**
    * Returns true if the given peer is healthy enough to be the target of a planned leadership
    * transfer. An even distribution does not justify a transfer to a peer that is lagging, has a
-   * full disk or has lost data. Nor does it justify a transfer to a node on which the leader's
-   * actor (an application actor that runs beside the group's leader) keeps failing.
+   * full disk or has lost data. Nor does it justify a transfer to a node on which an actor from
+   * {@code RaftGroup.spawnWhileLeader}, which runs beside the group's leader, keeps failing.
    */
   public static boolean canTakeOver(Explanation peer) {
     return peer.status()
@@ -122,11 +122,10 @@ public final class LeaderPlanner {
    *
    * @param max the maximum number of transfers. The first chain of transfers is returned in full
    *     even if it is longer
-   * @param refused earlier transfers that were rejected or have failed, for example because the
-   *     application's actor for that group's leader keeps failing on the target node. The planner
-   *     chooses other groups or targets instead. While this set is not empty, it plans no chains,
-   *     because if the last step of every chain were rejected, the earlier steps would move leaders
-   *     back and forth
+   * @param refused earlier transfers that have failed, or whose targets did not pass {@link
+   *     #canTakeOver}. The planner chooses other groups or targets instead. While this set is not
+   *     empty, the planner plans only single transfers. Otherwise, if the last transfer of every
+   *     chain were rejected, the earlier transfers of the chains would move leaders back and forth
    */
   public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);

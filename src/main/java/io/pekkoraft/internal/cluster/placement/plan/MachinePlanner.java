@@ -20,11 +20,14 @@ import java.util.TreeSet;
  *
  * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
  * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the
- * same way as a group that was recovered after a loss of quorum. A single founding member starts
- * under a new group id from the placement table (the record of where each group has its replicas),
- * at a high log index and term that {@code NewStart} chooses, and ordinary moves then add the other
- * replicas. As a result, the group's fencing tokens are higher than those of any earlier group with
- * the same name, and a leftover replica of such a group can be recognized by its group id.
+ * same way as a group that was recovered after a loss of quorum (see {@link QuorumRecovery}). A
+ * single founding member starts under a new group id from the placement table (the record of where
+ * each group has its replicas), and ordinary moves then add the other replicas. A leftover replica
+ * of an earlier group with the same name can be recognized by its different group id.
+ *
+ * <p>The founding member starts at a high log index and term, which {@code NewStart} chooses.
+ * Applications use indexes and terms as fencing tokens, so these values must be higher than those
+ * of any earlier group with the same name.
  *
  * <p>The group serves requests only after it has acquired all its replicas. Until then it is
  * <em>forming</em> and has no data, so it is simply bootstrapped again if one of its nodes fails.
@@ -94,9 +97,9 @@ public record MachinePlanner(
    * Bootstraps the machine group if enough nodes have initialized its machine, and otherwise
    * returns the table unchanged.
    *
-   * <p>Nodes with an older version of the table are not counted. A node discards its machine only
-   * when it learns that the group was deleted, so the report of an outdated node could re-create a
-   * deleted group.
+   * <p>Nodes with an older version of the table are not counted. After a group has been deleted, a
+   * node keeps reporting the machine as initialized until it receives the table without that group.
+   * Counting such a node could re-create the deleted group.
    */
   private PlacementTable foundIfPossible(String name) {
     var informed = hosts.knowing(table);

@@ -85,8 +85,9 @@ final class MovePlanner {
 
   /**
    * The moves that remove a replica from a data directory that is not lost, without adding a
-   * replica elsewhere. Such a move waits for as long as it would leave the group without a quorum,
-   * so it must not prevent other moves from taking the group's replicas off lost directories.
+   * replica elsewhere. Such a move stays in progress until the group's remaining replicas can form
+   * a quorum. If one of those replicas is on a lost directory, a second move may have to replace it
+   * first, so a removal must not prevent other moves of the same group.
    */
   private final Set<Move> removals = new HashSet<>();
 
@@ -359,9 +360,10 @@ final class MovePlanner {
   /**
    * Returns true if a group has a leader and has no move in progress or planned.
    *
-   * <p>If the placement group follows a single event group, it also waits until that event group
-   * has no move. Copying the event group's data takes a long time, so moving the placement group's
-   * replica afterward keeps the period short in which the two groups have different voters.
+   * <p>If the placement group follows a single event group (see the class comment), the placement
+   * group is also not idle while that event group has a move. Copying the event group's data takes
+   * a long time, whereas the placement group is small. Moving the placement group's replica last
+   * therefore shortens the period in which the two groups have different voters.
    */
   private boolean isIdle(String group) {
     return !leaderless.contains(group)
@@ -456,8 +458,8 @@ final class MovePlanner {
     for (var last = byLoad.size() - 1; last > 0; last--) {
       var from = byLoad.get(last);
       for (var to : byLoad) {
-        // Try all targets: one more replica may overfill a small data directory, while a larger
-        // one later in the order still has capacity.
+        // Try all targets, not only the emptiest. One more replica may overload a data directory
+        // with a small capacity, while a fuller directory with a larger capacity can still take it.
         if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
@@ -510,9 +512,9 @@ final class MovePlanner {
 
   /**
    * Returns a number that ranks otherwise equal data directories in a different order for each
-   * group, using Fibonacci hashing. With the same order for all groups, the same few directories
-   * would share all of their groups. If one of these directories failed, the rest of them would
-   * have to take over all of its leaders.
+   * group, using Fibonacci hashing. With the same order for all groups, the directories would form
+   * fixed sets that hold replicas of the same groups. If one directory failed, only the other
+   * directories of its set could take over the groups that it led.
    */
   private static int tieBreaker(String group, int dataDir) {
     return (group.hashCode() + dataDir) * 0x9E3779B9 >>> 8;

@@ -151,8 +151,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * This method does not increment the version, so the caller must do that.
    */
   public PlacementTable next(PlacementTable table, Observation observation) {
-    // Ignore the data directories that a loss-of-quorum recovery has abandoned. The node of such a
-    // directory keeps reporting it as present until the node learns of the recovery.
+    // Ignore the data directories that an operator has permanently given up in a loss-of-quorum
+    // recovery (see QuorumRecovery). If the node of such a directory returns, it reports the
+    // directory as present until it learns of the recovery.
     var usable =
         observation.dataDirs().stream()
             .filter(dataDir -> !table.isAbandoned(dataDir.id()))
@@ -316,7 +317,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     return next;
   }
 
-  /** Removes the departed data directories that are lost or draining and have no replicas. */
+  /**
+   * Removes those data directories in {@link Observation#departed} that are lost or draining and
+   * have no replicas.
+   */
   private static PlacementTable withoutDeparted(PlacementTable table, Set<Integer> departed) {
     var next = table;
     for (var number : departed) {
@@ -349,13 +353,14 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
 
   /**
    * Returns true if the node of an absent data directory has returned with a different, empty
-   * directory, for example after its disk was replaced. A directory that has replicas does not
-   * count as a replacement, because nodes that are named after their addresses may swap names.
+   * directory, for example after its disk was replaced. A node is recognized by its name. A
+   * directory that has replicas does not count as a replacement, because the default name of a node
+   * is its address, and another existing node may have restarted at that address.
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // Require an away time above zero. The time stays at zero while any node can still reach the
-    // directory, and in that case the directory has not been replaced.
+    // Require an away time above zero. ClusterObserver keeps that time at zero while another node
+    // can still reach the directory, and in that case the directory has not been replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)
@@ -392,13 +397,14 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if a majority of the data directories is present. It is enough that either more
-   * than half of all directories that are not lost are present, or more than half of those among
-   * them that have replicas.
+   * Returns true if a majority of the data directories is present. Lost directories do not count
+   * toward the total. It is enough that either more than half of all directories are present, or
+   * more than half of the directories that have replicas.
    *
    * <p>The second condition covers nodes that joined only briefly and left a directory without
    * replicas in the table. Without it, three finished batch jobs next to three nodes with replicas
-   * would look like a permanent outage, and no failed node would ever be replaced.
+   * would look like a permanent outage. No directory is marked as lost without a majority, so no
+   * failed node would ever be replaced.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

@@ -397,9 +397,10 @@ public record PlacementTable(
    * the placement group has at least five replicas if there are several event groups and at least
    * five data directories are up.
    *
-   * <p>In such a cluster, some event groups still have a quorum after two nodes fail. The placement
-   * group must then keep its quorum too, because it grants the member leases that every node needs
-   * to stay in the Pekko Cluster.
+   * <p>In such a cluster, the event groups are on different nodes, so some of them still have a
+   * quorum after two nodes fail. The placement group must then keep its quorum too. It renews the
+   * member leases (the time-limited rights to stay in the Pekko Cluster), and a node whose lease
+   * expires shuts down.
    */
   public int replicasOf(String group) {
     var needsMore =
@@ -460,7 +461,8 @@ public record PlacementTable(
 
   /**
    * Returns the number of evictions that indicate a failure. Unlike {@link #evictionCount}, it
-   * excludes the precautionary evictions of former members that every restart of all nodes causes.
+   * excludes the former members that are evicted as a precaution when a new Pekko Cluster replaces
+   * theirs, as happens at every restart of all nodes (see {@link Eviction.Reason#isReplacement}).
    */
   public long evictionsForFailures() {
     return evictionCount() - replacementCount();
@@ -629,8 +631,9 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     if (!move.hasTarget()) {
-      // Leave the recovery history unchanged. A move without a target may just remove a
-      // placeholder, which does not prove that a recovered group has been bootstrapped.
+      // Do not record in the recovery history that the group has been bootstrapped, as is done
+      // below. Only a move that adds a replica proves that, because a move without a target may
+      // just remove a placeholder (see isPlaceholder).
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());
@@ -698,13 +701,14 @@ public record PlacementTable(
   }
 
   /**
-   * Returns a table that records the node that may bootstrap the next Pekko Cluster. The current
-   * members move to {@code replacedMembers}, so that the node waits for their member leases to
-   * expire.
+   * Returns a table that records {@code founder} as the node that may bootstrap the next Pekko
+   * Cluster. The current members move to {@code replacedMembers}, so that the founder waits for
+   * their member leases to expire.
    *
-   * <p>If the node replaces an earlier founding member that was still waiting, it also has to wait
-   * for the earlier {@code replacedMembers}. An earlier entry is dropped if a current member has
-   * the same address, because only the latest incarnation at an address can still be running.
+   * <p>The table may already record an earlier founder that never formed its cluster. The new
+   * founder must then also wait for the nodes that are already in {@code replacedMembers}. Such a
+   * node is dropped from the list if a current member has the same address, because only the latest
+   * incarnation at an address can still be running.
    */
   public PlacementTable withFounder(NodeIncarnation founder) {
     var addresses = members.stream().map(NodeIncarnation::address).toList();

@@ -64,7 +64,8 @@ public record QuorumRecovery(
   /**
    * Returns a decision for each group that this recovery handles, which are the groups that can no
    * longer elect a leader. A machine group (a group that runs a state machine of the application)
-   * with an unresponsive replica is left out if other groups can be recovered first.
+   * with an unresponsive replica is left out if other groups can be recovered first. The operator
+   * must then run another recovery for that group.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
    *     respond, or if no data directory is left
@@ -91,8 +92,8 @@ public record QuorumRecovery(
 
   /**
    * Returns true if nothing is known about the data of a group's replica on the given data
-   * directory, because the replica has reported no usable status and no outdated replica was found
-   * there.
+   * directory. That is the case if the replica has not responded or is still reading its journal,
+   * and {@link #outdated} lists no replica on that directory.
    */
   private boolean isSilent(String group, int dataDir) {
     return status(group, dataDir).isEmpty() && outdatedReplica(group, dataDir).isEmpty();
@@ -105,9 +106,9 @@ public record QuorumRecovery(
 
   /**
    * Returns the status of the replica from which a group could continue on the given data
-   * directory: the current replica, or else a replica from before an earlier recovery. Each
-   * recovery raises the group's term, so a current replica that has a state ranks above all
-   * outdated replicas.
+   * directory: the current replica, or else an {@link #outdated} replica from before an earlier
+   * recovery. Each recovery raises the group's term, so {@link #BY_DATA} ranks a current replica
+   * with a usable state above all outdated replicas.
    */
   private Optional<RaftStatus> survivor(String group, int dataDir) {
     return replica(group, dataDir).or(() -> outdatedReplica(group, dataDir));
@@ -209,9 +210,12 @@ public record QuorumRecovery(
 
   /**
    * Returns the placement table after the recovery, with an unchanged version. The lost data
-   * directories are marked as abandoned. Each recovered group consists of its founding member and
-   * of placeholders, which are abandoned directories that ordinary moves then replace. A machine
-   * group with no surviving replica is bootstrapped from scratch instead.
+   * directories are marked as abandoned, so that they are never used again.
+   *
+   * <p>Each recovered group keeps its number of entries in the table. One entry is its founding
+   * member. The others are {@linkplain PlacementTable#isPlaceholder placeholders}, which are
+   * abandoned directories that ordinary moves then replace. A machine group with no surviving
+   * replica is bootstrapped from scratch instead.
    *
    * @param current {@link #table}, or a later version of that table
    * @throws IllegalArgumentException if a group to be recovered has been recovered or has changed
@@ -284,9 +288,10 @@ public record QuorumRecovery(
   }
 
   /**
-   * Creates a fictitious lost data directory to serve as the placeholder for a surviving replica
-   * that the recovery did not choose. The real directory is still in use and must not be abandoned,
-   * but it has to discard its replica.
+   * Creates a fictitious lost data directory to serve as the placeholder (see {@link #applyTo}) for
+   * a surviving replica that the recovery did not choose. The real directory has to discard that
+   * replica. It cannot be the placeholder itself, because placeholders are abandoned, and the
+   * directory is still in use.
    */
   private DataDir discardedOn(DataDir dataDir) {
     return new DataDir(

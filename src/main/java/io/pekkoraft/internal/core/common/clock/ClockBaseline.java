@@ -235,8 +235,9 @@ public final class ClockBaseline {
    * <ol>
    *   <li>the previous baseline;
    *   <li>the baseline of another node, if it is at least as old as this node's baseline or as the
-   *       settling time, or if it is the same baseline that this node had before its machine was
-   *       suspended;
+   *       settling time, or if it has the same {@link Baseline#observedSince} as this node's
+   *       baseline. The last case occurs after this node's machine was suspended, because that
+   *       pauses the monotonic clock and so changes the origin on this node only;
    *   <li>the candidate, once its settling time has passed.
    * </ol>
    */
@@ -275,7 +276,9 @@ public final class ClockBaseline {
     current = Optional.of(next);
     previous = Optional.empty();
     if (next.observedSince() == old.observedSince()) {
-      return; // The baseline is the same, and only this node's monotonic clock was paused.
+      // The baseline is the same. Its origin differs only because this node's machine was
+      // suspended.
+      return;
     }
     if (next.age(now) <= old.age(now)) {
       // Keep the old baseline, because the clocks may still return to it.

@@ -134,8 +134,8 @@ public final class ClusterClock implements Extension {
   private final ClockBaseline baseline = new ClockBaseline();
 
   /**
-   * The most useful recent measurement of each time source's clock, by source name. All keys are in
-   * {@link #otherSources}.
+   * One recent measurement of each time source's clock, by source name, as chosen by {@link
+   * #moreUseful}. All keys are in {@link #otherSources}.
    */
   private final Map<String, Sample> samples = new HashMap<>();
 
@@ -149,8 +149,9 @@ public final class ClusterClock implements Extension {
   private boolean isSource;
 
   /**
-   * The monotonic time at which this node last suspected that its machine had been suspended.
-   * Responses to requests that were sent before this time are ignored.
+   * The monotonic time at which this node last suspected that its machine had been suspended. A
+   * suspension pauses the monotonic clock, so the round-trip time of a request that was sent before
+   * this time cannot be measured, and its response is ignored.
    */
   private long samplesValidFrom = Long.MIN_VALUE;
 
@@ -240,15 +241,17 @@ public final class ClusterClock implements Extension {
 
   /**
    * A detailed reading of a {@link ClusterClock}, whose comment defines the cluster time and the
-   * baseline time. All times refer to the same moment, and are in microseconds since 1970.
+   * baseline time. All times refer to the same moment, and are in microseconds since 1970. A
+   * <em>baseline</em> is the origin from which the baseline time is computed, and is replaced when
+   * a jump is accepted (see {@link ClockBaseline}).
    *
    * @param wallMicros this node's own wall clock, unchecked
    * @param micros the cluster time, or the baseline time if there is no cluster time
    * @param baselineMicros the baseline time, or the best estimate if the node has no baseline yet
    * @param baselineStart the baseline time at which the current baseline started, either when the
-   *     nodes started or when the clocks jumped. The value identifies the baseline in stored data,
-   *     and is an upper bound for the true time of the data that was written under earlier
-   *     baselines
+   *     nodes started or when the clocks jumped. Stored data can record this value to identify the
+   *     baseline under which it was written. Data from earlier baselines was really written before
+   *     this time, whatever its own timestamps show
    * @param hasMajority whether a majority of the clocks agrees, so that there is a cluster time
    * @param isTrusted whether there is a cluster time and it matches the baseline time
    */
@@ -455,8 +458,9 @@ public final class ClusterClock implements Extension {
         && own.origin() - decision.wallOrigin() > TOLERANCE_MICROS
         && !baseline.matches(own.origin())) {
       // Either the wall clock has jumped ahead, or the monotonic clock was paused while the machine
-      // was suspended. In the second case all samples are wrong, so discard them and wait for new
-      // responses.
+      // was suspended. In the second case all samples are wrong, because their origins are relative
+      // to the monotonic clock. The two cases look the same, so discard the samples and wait for
+      // new responses.
       samples.clear();
       samplesValidFrom = now;
     }

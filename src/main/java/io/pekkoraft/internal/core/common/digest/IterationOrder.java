@@ -72,7 +72,9 @@ final class IterationOrder {
 
   /**
    * Returns true if the container is a linked or sorted set or map. These are the only sets and
-   * maps whose order was checked by version 0.3.0 of this library.
+   * maps whose order was checked by version 0.3.0 of this library. {@link
+   * ReadBackComparison#differenceOfState} applies that more lenient rule to a state that the
+   * application has bound to a Jackson serializer itself.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

@@ -102,9 +102,10 @@ public final class ReadBackComparison {
    * checks, {@code STATE} is for the state of a state machine, and {@code ROW} is for a row of a
    * view.
    *
-   * <p>If the application has bound a state or a row to a Jackson serializer itself, the value is
-   * not rejected because of a collection that version 0.3.0 of this library accepted. Rejecting it
-   * would break a working application.
+   * <p>Version 0.3.0 of this library checked fewer properties of collections. If the application
+   * has bound a state or a row to a Jackson serializer itself, {@code STATE} and {@code ROW} omit
+   * the newer checks, so that an upgrade does not break a working application. {@link
+   * #differenceOfState} and {@link #differenceOfRow} describe what is compared.
    */
   private enum Purpose {
     REPORT,
@@ -290,9 +291,10 @@ public final class ReadBackComparison {
    * current elements happen to be in the right order. Without this check, the result of the
    * comparison would depend on the hash codes of the elements.
    *
-   * <p>A command handler copies a JDK collection before changing it, so only the order of its
-   * current elements matters. The class of a persistent collection, such as a Scala collection,
-   * also determines the position of all elements that are added later.
+   * <p>The state of a state machine is immutable, so a command handler copies a JDK collection into
+   * a class of its own choice before it adds an element. Only the order of the current elements
+   * matters in that case. A handler adds directly to an immutable collection such as a Scala
+   * collection, whose class therefore also determines the position of all later elements.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {

@@ -71,9 +71,10 @@ public final class RoundTrip {
 
   /**
    * Like {@link #requireSame}, but for the state of a state machine. If the application has bound
-   * the state to a Jackson serializer itself, a difference in a collection that version 0.3.0 of
-   * this library accepted does not cause an exception. It is logged as a warning instead, once for
-   * each state class.
+   * the state to a Jackson serializer itself, some differences in collections are tolerated,
+   * because version 0.3.0 of this library did not check for them and an upgrade must not break a
+   * working application (see {@link ReadBackComparison#differenceOfState}). Such a difference is
+   * logged as a warning instead of causing an exception, once for each state class.
    */
   public static void requireSameState(Serializer serializer, Object written, @Nullable Object read)
       throws RoundTripException {

@@ -78,8 +78,9 @@ public final class DataDirectory {
    * journal that the actor system actually uses.
    *
    * <p>The data directory is replaced by a temporary directory if the setting {@link #TEMPORARY} is
-   * on, or if the peers use the in-memory journal of Pekko's persistence test kit. That journal is
-   * lost when the actor system terminates, so the snapshot files must be deleted at the same time.
+   * on, or if the Raft peers store their logs in the in-memory journal of Pekko's persistence test
+   * kit. That journal is lost when the actor system terminates, so the peers' snapshot files, which
+   * are in the data directory, must be deleted at the same time.
    */
   public static Config settingsOf(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -177,8 +178,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes the working files of a finished migration. They contain persistence ids, and erasure
-   * (the physical removal of deleted data from the node's files) does not cover them.
+   * Deletes the working files of a finished migration. They contain persistence ids, which may be
+   * personal data. The node's regular removal of deleted data from its files (erasure) does not
+   * cover these files.
    */
   public static void deleteMigrationProgress(String directory) {
     try {

@@ -104,7 +104,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   /**
    * Like {@link #check}, but also prepares the directory for writing. Creates the directory and its
    * marker if they are missing, and raises the recorded format version if it is lower than the
-   * version that this library writes.
+   * oldest version that this release writes.
    */
   public static void checkOrCreate(Path directory) {
     raise(directory, FormatVersions.SUPPORTED.oldest());

@@ -182,9 +182,10 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   /**
-   * Returns the serializer whose mapper can read further data with the same serializer id and class
-   * as {@code value}, which {@link #deserialize} has returned. For a {@code CborSerializable} value
-   * that {@code jackson-cbor} wrote, this is the fallback serializer that supports PCollections.
+   * Returns the serializer with which to read further data that has the same serializer id and
+   * class as {@code value}. The value must be a result of {@link #deserialize}. For a {@code
+   * CborSerializable} value that {@code jackson-cbor} wrote, the result is the variant of {@code
+   * jackson-cbor} that can also read PCollections.
    */
   public Serializer readerOf(int serializerId, Object value) {
     return serializerId == super.identifier() && hasMarker(value)

@@ -36,10 +36,11 @@ public abstract class DirectJournal extends AsyncWriteJournal {
    * actor's latest request has been answered.
    *
    * <p>The replies to one actor must be sent in the order of its requests, because the actor
-   * matches replies to its persist handlers by their order. Requests can overlap: the actor sends
-   * its next request as soon as it receives the first of the messages that answer its previous
-   * request. A restarted actor can mistake a reply to its previous incarnation for that first
-   * message, and then sends its next request while its own previous request is still in flight.
+   * matches replies to its persist handlers by their order. The actor sends its next request as
+   * soon as it receives {@code WriteMessagesSuccessful}, the first of the messages that answer a
+   * request. That message does not identify the actor's incarnation. A restarted actor can
+   * therefore mistake a reply to its previous incarnation for its own, and then has two requests in
+   * flight.
    */
   private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 

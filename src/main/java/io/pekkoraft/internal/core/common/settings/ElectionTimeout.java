@@ -49,9 +49,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * Returns how long a peer waits before it becomes a candidate, after it was notified that its
-   * group has no leader. The peers wait for different times, so that an earlier candidate can win
-   * the election before the next one starts.
+   * Returns how long a peer waits before it becomes a candidate, when it knows that its group has
+   * no leader, because the group is new or the leader's process has stopped. The peers wait for
+   * different times, so that an earlier candidate can win the election before the next one starts.
    *
    * <p>The delay is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
    * candidate, plus a random time of up to an eighth of {@code min}.
@@ -68,9 +68,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * Returns the election timeout to use after another peer sent no message for the duration {@code
-   * silence} although it was running. {@code min} is extended to twice that duration, but at most
-   * by the factor {@code maxExtensionFactor}.
+   * Returns the election timeout to use after a running peer has sent no message for the duration
+   * {@code silence}. {@code min} is extended to twice that duration, but at most by the factor
+   * {@code maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);

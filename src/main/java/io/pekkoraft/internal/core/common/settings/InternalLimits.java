@@ -21,9 +21,10 @@ import java.util.function.BiFunction;
  * @param maxApplyBatch the maximum number of entries that a peer applies before it handles other
  *     messages
  * @param replication the limits for the messages in flight to a follower
- * @param quorumFirst whether a busy leader sends new entries immediately only to its fastest
- *     quorum, and sends them to the other voters with its heartbeats. If empty, only the groups of
- *     the event store (the replicated journal) do so
+ * @param quorumFirst whether a busy leader sends new entries immediately only to the fastest
+ *     followers that form a quorum with it, and sends them to the other voters with its heartbeats.
+ *     If empty, only the leaders of the event store (the Raft groups that store this library's
+ *     replicated Pekko Persistence journal) do so
  * @param maxPendingCommands the maximum number of commands that a leader has accepted but not yet
  *     answered
  * @param maxPendingBytes the maximum total size of the commands that a leader has accepted but not
@@ -31,12 +32,12 @@ import java.util.function.BiFunction;
  * @param maxPendingReads the maximum number of unanswered reads at each peer
  * @param readIndexRefresh how often a follower requests a read index although no read is waiting,
  *     so that it can tell how stale its state is. Zero disables these requests
- * @param maxWriteBytes the maximum size of the entries in one write to the journal. A larger batch
- *     is written on its own
+ * @param maxWriteBytes the maximum size of the entries in one write to the journal in which a peer
+ *     stores its Raft log. A batch of entries that exceeds this size is written on its own
  * @param snapshotMinEntries the minimum number of entries between two snapshots, unless {@code
  *     snapshots.max-entries} is lower
- * @param snapshotMaxBytes the total size of the applied entries after which a peer with a small
- *     state takes a snapshot
+ * @param snapshotMaxBytes the total size of the applied entries after which a peer takes a
+ *     snapshot. {@link SnapshotPolicy} raises this threshold for a large state
  * @param snapshotRetryAfter the maximum time that a peer waits before it retries a failed snapshot
  * @param snapshotTransfer the limits for sending a snapshot to a follower
  * @param pinBytes the maximum number of bytes of log entries that a leader keeps in addition to
@@ -54,14 +55,17 @@ import java.util.function.BiFunction;
  *     been spawned, in addition to {@code client.timeout}. The extra time is needed because the
  *     peers must first open their journals, and a new group waits for all its nodes
  * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the number
- *     of waiting subscribers at which a peer admits no more. The polls of this many subscribers use
- *     a quarter of the requests that a node may have in flight
- * @param subscriptionTimeout how long a subscription stays active while no peer serves it
+ *     of waiting subscribers at which a peer admits no more. A subscriber receives the values that
+ *     a state machine publishes, by sending a request (a poll) that waits at a peer until there are
+ *     new values. With the default, these polls use at most a quarter of the requests that a node
+ *     may have in flight
+ * @param subscriptionTimeout how long a subscription stays active while no peer answers its polls
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
  * @param stateCheckInterval how often the peers compare the states of their state machines while
  *     commands arrive
- * @param roundTripMaxBytes the maximum size of a state that a peer serializes and reads back as a
- *     check between its snapshots. Zero disables the check
+ * @param roundTripMaxBytes the maximum size of a state that a peer serializes and reads back in
+ *     memory, to find out before the next snapshot whether the state can be restored. Zero disables
+ *     the check
  * @param maxTimeoutExtension the maximum factor by which the election timeout is extended on a busy
  *     machine
  * @param restartBackoff the delay before a failed peer is restarted, or before applying an entry is
@@ -98,7 +102,7 @@ public record InternalLimits(
     Backoff restartBackoff,
     NodeLimits node) {
 
-  /** The delay between two attempts of a request while the group has no leader. */
+  /** The delay between two attempts to send a request while the group has no leader. */
   public static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
   /**
@@ -247,9 +251,10 @@ public record InternalLimits(
   /**
    * The limits that apply to a whole actor system.
    *
-   * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). With larger
-   *     segments, writes wait longer while space is freed. The WAL occupies at most twice the size
-   *     of its events plus 11 segments
+   * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). The WAL holds
+   *     the Raft logs of the node's peers as Pekko Persistence events. With larger segments, writes
+   *     wait longer while the WAL reclaims the space of deleted events. The WAL occupies at most
+   *     twice the size of the events that are not deleted, plus 11 segments
    * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
    *     metrics
    * @param shutdownTimeout how long a node that is shutting down continues to answer the requests
@@ -259,14 +264,16 @@ public record InternalLimits(
    * @param tlsReloadInterval the time after which new connections use certificates that have been
    *     replaced
    * @param scrubRate the number of bytes per second that the scrub (the background verification of
-   *     the event store's data) reads, if that rate is enough to complete a scrub pass in time
+   *     the event store's data) reads, if that rate is enough to read all data in half of the
+   *     configured scrub interval
    * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
    *     default is enough for 5 TiB a day
    * @param archiveScrubInterval how often the whole backup archive is read to detect corruption
    * @param maxDiscardedCalls a limit for the handler of a view, which updates the rows of a read
-   *     model for each event envelope. A call of the handler is discarded and repeated if it reads
-   *     rows that are not loaded yet. After this number of discarded calls for one envelope, the
-   *     next call blocks its thread until the rows are loaded
+   *     model for each event envelope. If a call of the handler reads rows that have not been
+   *     fetched from the event store yet, its changes are discarded, and the handler is called
+   *     again with those rows. After this number of discarded calls for one envelope, the next call
+   *     blocks its thread until the rows are fetched
    */
   public record NodeLimits(
       int walSegmentBytes,

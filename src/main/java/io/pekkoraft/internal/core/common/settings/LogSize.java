@@ -14,13 +14,14 @@ import com.typesafe.config.ConfigValueFactory;
 public enum LogSize {
   /**
    * The size of the entries that a peer keeps on disk for lagging peers after a snapshot. It
-   * determines how long a node can be down before the node needs a copy of the whole replica.
+   * determines how long a peer can be down and still catch up from the log, instead of needing the
+   * group's whole state.
    */
   KEPT("snapshots.keep-size", 64L << 20, 1L << 30),
 
   /**
    * The maximum size of the log in memory. It also determines how far a follower can lag before its
-   * entries must be read from the write-ahead log.
+   * entries must be read from the leader's disk.
    */
   MAX("snapshots.max-log-size", 128L << 20, 2L << 30);
 
@@ -47,10 +48,11 @@ public enum LogSize {
   }
 
   /**
-   * Returns the section {@code pekko-raft} with each size that is {@code auto} replaced by the
-   * share of one of the event store's {@code groups}. The share is never less than the default for
-   * a group outside the event store, because a node hosts only some of the groups if there are very
-   * many.
+   * Returns the section {@code pekko-raft} with each size that is {@code auto} replaced by the size
+   * for one group of the event store, which is the store's total amount divided by {@code groups}.
+   * The size is never less than the default for a group outside the event store. The sizes of very
+   * many groups may therefore add up to more than the total amount, which is acceptable because a
+   * node then hosts only some of these groups.
    */
   public static Config sharedAmong(int groups, Config raft) {
     var shared = raft;

@@ -24,7 +24,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param proposals limits for pending commands at a leader
  * @param reads settings of reads
  * @param sessions limits of client sessions
- * @param notifications limits of notifications and their subscribers
+ * @param notifications limits of notifications (the values that a state machine publishes) and
+ *     their subscribers
  * @param snapshots when a peer takes snapshots, and where it keeps them
  * @param wal the journal plugin for the term, the vote and the log
  * @param client timeouts of {@code RaftGroup} and {@code RaftClient}
@@ -144,9 +145,9 @@ public record PeerSettings(
    *
    * @param maxCommandBytes the maximum size of one serialized command
    * @param maxPending the maximum number of commands without a reply
-   * @param maxPendingBytes the maximum total size of the commands without a reply, and of the
-   *     entries that wait for the leader's disk; 64 MiB, or {@code maxCommandBytes} if that is
-   *     larger
+   * @param maxPendingBytes the maximum total size of the commands without a reply. The same limit
+   *     applies separately to the entries that the leader has not written to its disk yet. It is 64
+   *     MiB, or {@code maxCommandBytes} if that is larger
    */
   public record Proposals(int maxCommandBytes, int maxPending, long maxPendingBytes) {
     public Proposals {
@@ -185,8 +186,10 @@ public record PeerSettings(
    *
    * @param bufferBytes the total size of the most recently published values that each peer keeps
    * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the
-   *     number of waiting subscribers at which a peer admits no more
-   * @param timeout how long a subscription stays active while no peer serves it
+   *     number of subscribers that may wait for new values at one peer before that peer rejects new
+   *     subscriptions
+   * @param timeout how long a subscription stays active while no peer answers its requests for new
+   *     values
    */
   public record Notifications(long bufferBytes, int maxSubscribers, Duration timeout) {
     public Notifications {

@@ -17,14 +17,15 @@ import java.util.function.DoubleSupplier;
  *     entries for each 512 KiB of that snapshot
  * @param maxBytes the total size of the applied entries after which a snapshot is taken; at least
  *     1. If the last snapshot is larger than 1 MiB, the entries must also reach either 20 times the
- *     size of that snapshot or half of the log's size limit
+ *     size of that snapshot or half of {@link Sizes#logLimit}
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. If the entries total at least 16 MiB, the minimum is multiplied
  *     by the peer's {@link #intervalFactor}. The minimum does not apply when the peer has to free
- *     memory because its log or the memory budget of its node is full
- * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay in the
- *     journal while another peer is missing them, so that the other peer can catch up without the
- *     snapshot; at least 0
+ *     memory because its in-memory log has reached its limit, or because the logs of all peers on
+ *     its node use too much memory
+ * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay on disk
+ *     while another peer is missing them, so that the other peer can catch up without the snapshot;
+ *     at least 0
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final long SMALL_SNAPSHOT_BYTES = 1 << 20;
@@ -36,8 +37,9 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
 
   /**
    * The total size of the applied entries from which {@code minEntries} is scaled by the peer's
-   * {@link #intervalFactor}. It is half of the default for {@code maxBytes}, and thus the smallest
-   * size at which that default can make a snapshot due.
+   * {@link #intervalFactor}. It is the default for {@code maxBytes} multiplied by {@link
+   * #MIN_INTERVAL_FACTOR}. Below this size, the default for {@code maxBytes} makes a snapshot due
+   * on no peer.
    */
   private static final long LARGE_LOG_BYTES = 16 << 20;
 
@@ -90,9 +92,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
 
   /**
    * Returns the minimum number of applied entries before the next snapshot. With large commands,
-   * {@code minEntries} is the last threshold that the peers reach. It is then scaled by the peer's
-   * {@link #intervalFactor} as well, so that the peers do not all take their snapshots at the same
-   * time.
+   * the peers exceed {@code maxBytes} before they have applied {@code minEntries} entries, so
+   * {@code minEntries} alone decides when the snapshot is taken. It is then scaled by the peer's
+   * {@link #intervalFactor} like the other thresholds, so that the peers do not all take their
+   * snapshots at the same time.
    */
   private double minEntriesFor(AppliedEntries applied, DoubleSupplier intervalFactor) {
     var isNearlyReached =
@@ -128,8 +131,8 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * <p>All peers apply the same entries. With equal intervals, they would all write their snapshots
    * at the same time, and no quorum would run at full speed. Each voter therefore has a different
    * factor: three voters use 1, 0.79 and 0.63. The ratios are irrational, so peers that have once
-   * taken a snapshot together, for example because a new version of the state machine took effect,
-   * do not stay in step. A learner uses the factor 1.
+   * taken a snapshot together do not stay in step. For example, all peers take a snapshot at once
+   * when the group switches to a new version of its state machine. A learner uses the factor 1.
    */
   public static double intervalFactor(PeerId peer, Collection<PeerId> voters) {
     if (!voters.contains(peer)) {
@@ -140,9 +143,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   }
 
   /**
-   * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because it
-   * would rewrite many pending timers of the state machine after only a small amount of new
-   * entries. The caller ignores the result if the peer has to free memory.
+   * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because few
+   * bytes of entries have been applied compared with the size of the pending timers. A pending
+   * timer is a command that the state machine has scheduled for later, and each snapshot contains
+   * all of them. The caller ignores the result if the peer has to free memory.
    *
    * <p>Writing 100 000 timers takes about 50 ms of processor time, which a busy group would
    * otherwise spend twice a second on each peer.

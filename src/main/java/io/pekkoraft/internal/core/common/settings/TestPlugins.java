@@ -24,9 +24,10 @@ public final class TestPlugins {
    * is {@code inmem} and the snapshot store is also one of Pekko's own.
    *
    * <p>The {@code inmem} journal alone does not indicate a test, because applications that store
-   * only snapshots or durable states use it in production. In a cluster without the replicated
-   * journal, {@code inmem} never indicates a test, because the application's persistence plugins
-   * are then unrelated to the state machines that it runs with {@code ClusterRaft}.
+   * only snapshots or durable states use it in production. In a cluster that does not use this
+   * library's replicated Pekko Persistence journal, {@code inmem} never indicates a test, because
+   * the application's persistence plugins are then unrelated to the state machines that it runs
+   * with {@code ClusterRaft}.
    */
   public static boolean areUsedBy(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();

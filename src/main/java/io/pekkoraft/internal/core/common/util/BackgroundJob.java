@@ -17,9 +17,9 @@ import java.util.function.Function;
  * calls {@link #step}.
  *
  * <p>For example, an erasure job, which removes the bytes of deleted data from the node's files, is
- * in the state "waiting for the archive". Its step checks which writes have not been uploaded to
- * the archive (the continuous backup) yet, and either returns {@code Next.after(1 s)} or enters the
- * state "rewriting the files".
+ * in the state "waiting for the archive". Its step checks whether the relevant writes have been
+ * uploaded to the archive (the continuous backup). If they have not, the step returns {@code
+ * Next.after(1 s)}. Otherwise the job enters the state "rewriting the files".
  */
 public interface BackgroundJob {
   /**
@@ -38,7 +38,8 @@ public interface BackgroundJob {
   /** The result of a step, which specifies when the job's next step is due. */
   sealed interface Next {
     /**
-     * The next step runs as soon as the calls that are waiting in the {@link JobActor} have run.
+     * The next step runs as soon as the functions that were already submitted with {@link
+     * JobActor#call} have run.
      */
     Next NOW = new After(Duration.ZERO);
 

@@ -67,7 +67,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   static CallbackExecutor create(ActorSystem<?> system, String dispatcherId) {
     var selector = DispatcherSelector.fromConfig(dispatcherId);
-    // A simulation has only one thread, so it must not use the common pool after termination.
+    // The library's simulator runs whole clusters deterministically on one thread, so a simulated
+    // actor system must not use the common pool after termination.
     var isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
     var executor =
         new CallbackExecutor(
@@ -137,8 +138,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   /**
    * Returns true if the current thread is inside {@link #together} and will start this executor's
-   * task when it leaves that method. A thread defers only the first executor to which it submits a
-   * callback.
+   * task when it leaves that method. If the thread submits callbacks to several executors inside
+   * that method, only the task of the first executor is deferred.
    */
   private boolean isPutOff() {
     var burst = BURST.get();

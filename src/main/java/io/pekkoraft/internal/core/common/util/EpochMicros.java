@@ -27,8 +27,8 @@ public final class EpochMicros {
   }
 
   /**
-   * Converts a deadline to milliseconds since 1970, rounding up. This method exists for the
-   * library's deterministic code. Extreme values such as {@link Instant#MAX} saturate, so the
+   * Converts a deadline to milliseconds since 1970, rounding up. This method exists for the same
+   * reason as {@link #instantOfMillis}. Extreme values such as {@link Instant#MAX} saturate, so the
    * difference of two results cannot overflow.
    */
   public static long millisRoundedUp(Instant time) {

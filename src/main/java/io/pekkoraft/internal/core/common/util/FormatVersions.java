@@ -79,7 +79,8 @@ public record FormatVersions(int oldest, int newest) {
 
   /**
    * Checks only that {@code version} is not newer than this range, and throws like {@link #require}
-   * if it is. This check is for data that keeps its format version when the cluster is upgraded.
+   * if it is. This check is for data that still records an older format version after the cluster
+   * has been upgraded, so that an old version is no error.
    */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));

@@ -10,8 +10,9 @@ import java.util.stream.Stream;
  * peer.
  *
  * <p>Many parsers throw an {@code IOException} for malformed input. Such an exception does not
- * count as an I/O error, because it occurs on every peer, and one malformed command must not stop a
- * Raft group.
+ * count as an I/O error. A peer that fails to apply a command because of an I/O error applies no
+ * later command until a retry succeeds. Malformed input fails on every peer and in every retry, so
+ * one such command would stop the whole Raft group.
  *
  * <p>Exception classes are matched by their simple names, because their libraries may be absent or
  * shaded.

@@ -33,7 +33,8 @@ public final class LocalAsk implements Extension {
 
   /**
    * The requests that are waiting for a reply. They are keyed by their sequence numbers, so that
-   * they time out in the same order in each run of a simulation.
+   * the order in which they time out is reproducible, as the library's deterministic simulator
+   * requires.
    */
   private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
 
@@ -306,8 +307,9 @@ public final class LocalAsk implements Extension {
     @SuppressWarnings("unchecked") // Only replies and failures are stored.
     public void run() {
       if (pending.remove(number) == null) {
-        // The callback was already called. After the actor system has terminated, a request may be
-        // run twice.
+        // The callback was already called. A request may be run twice after the actor system has
+        // terminated, because failOnTermination() also submits requests that end() has already
+        // submitted.
         return;
       }
       if (outcome.get() instanceof Failure failure) {

@@ -26,8 +26,8 @@ final class ManualClock implements SystemClock {
 
   /**
    * The highest time that has been read from the scheduler. This value keeps the clock monotonic,
-   * because the scheduler sets its time back when it runs a timer that another thread has just
-   * added.
+   * because the scheduler sets its time to the due time of each timer that it runs. If another
+   * thread adds a timer while the test is advancing the time, that due time may lie in the past.
    */
   private final AtomicLong latestMillis = new AtomicLong();
 

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * therefore grow only while the actor is busy.
  *
  * <p>This class is thread-safe and lock-free. Messages that are sent through the batcher keep their
- * order. However, such a message may overtake messages that were sent to the actor directly. With
- * several senders, a direct message may also overtake an earlier message in a batch.
+ * order. However, such a message may overtake messages that were sent to the actor directly. If
+ * several threads use the batcher, a direct message may also overtake an earlier message in a
+ * batch, because the thread that started that batch may not have sent it yet.
  */
 public final class MessageBatcher<T> {
   /**

@@ -107,8 +107,9 @@ public record RaftStatusValue(
    *
    * <p>The match index is 0 until the follower has acknowledged an entry in the leader's term, for
    * example while the follower's node is down. In that case the result is the number of entries in
-   * the leader's log. The leader's last index cannot serve as that number, because restoring a
-   * backup makes the indexes jump by trillions.
+   * the leader's log. The leader's last index cannot serve as that number, because a log need not
+   * start at index 1. For example, a group that is restored from a backup starts at an index in the
+   * trillions; see {@code NewStart}.
    */
   public static long lagOf(FollowerStatus follower, RaftStatus leader) {
     var match = follower.matchIndex().value();

@@ -103,8 +103,9 @@ public enum ValueType {
   public static final int LAST_BYTE = 0xff;
 
   /**
-   * The maximum number of trailing zeros with which an integer is printed in full. An integer with
-   * more trailing zeros is printed with an exponent.
+   * The maximum number of trailing zeros that {@link #normalized} keeps in an integer, so that its
+   * {@code toString} shows all digits. An integer with more trailing zeros is printed with an
+   * exponent.
    */
   private static final int MAX_PRINTED_ZEROS = 40;
 

@@ -28,7 +28,7 @@ final class ClientCommands {
 
   /**
    * The commands that have no serial number yet, by arrival number. A command waits here until a
-   * session is open and enough earlier commands have completed.
+   * session is open and that session is below its limit of commands in flight.
    */
   private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 
@@ -87,9 +87,9 @@ final class ClientCommands {
       return;
     }
     var commandSequence = session.current().get();
-    // Do not use the new session until the expired session has no commands left. Such a command may
-    // still return to the queue, and must then be sent before the commands that are already
-    // waiting.
+    // Do not use the new session until the expired session has no commands left. A command of the
+    // expired session returns to the queue if the group rejects it without effect, and must then be
+    // sent before the commands that are already waiting.
     if (lastUsed != null && lastUsed != commandSequence && !lastUsed.isIdle()) {
       return;
     }
@@ -115,9 +115,10 @@ final class ClientCommands {
   /** Fails the commands that have timed out while waiting in the queue. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
-    // Check only the head of the queue, because the oldest command normally times out first. If the
-    // deadline of that command was extended to wait for the group's first leader, a later command
-    // may be failed after its own deadline.
+    // Check only the head of the queue, because the oldest command normally times out first. The
+    // exception is a command that arrived before the group had its first leader, because
+    // RaftClientActor gives such a command a later deadline. The commands behind it may then be
+    // failed later than their own deadlines.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }

@@ -54,8 +54,9 @@ final class CommandSequence {
 
   /**
    * Returns the lowest sequence number of a command that is still waiting for a reply, or the next
-   * unused number if no command is waiting. The client needs no replies to commands with lower
-   * numbers, and the group no longer applies such commands.
+   * unused number if no command is waiting. The client sends this number to the group, which then
+   * discards its cached replies to commands with lower numbers, and no longer applies such
+   * commands.
    */
   long lowestUnanswered() {
     return unanswered.isEmpty() ? next : unanswered.firstKey();
@@ -88,14 +89,17 @@ final class CommandSequence {
 
   /**
    * Lets the retrier send and retry the oldest unanswered command, and sends as many of the
-   * following commands behind it as the window allows.
+   * following commands behind it as the window allows. Each command starts as a <em>held</em>
+   * request, which the retrier does not send on its own, and is released when it becomes the
+   * oldest.
    */
   void sendDue() {
     while (!unanswered.isEmpty()) {
       var oldest = unanswered.firstEntry();
       if (oldest.getValue().request().isHeld()) {
         requests.release(oldest.getValue().number(), oldest.getKey() > lastSent);
-        // Look up the oldest command again, because the released command may have timed out.
+        // Look up the oldest command again, because releasing the command also fails and removes it
+        // if its deadline has passed.
         continue;
       }
       var following = unanswered.higherEntry(Math.max(lastSent, oldest.getKey()));

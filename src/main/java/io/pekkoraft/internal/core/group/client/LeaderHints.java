@@ -19,8 +19,8 @@ final class LeaderHints {
   private final Map<PeerId, Optional<PeerId>> namedBy = new TreeMap<>();
 
   /**
-   * The error message from each peer that does not have the state machine version that the group
-   * requires.
+   * The error message from each peer whose release of the application does not implement the
+   * version of the state machine that the group uses; see {@link MachineVersion}.
    */
   private final Map<PeerId, String> versionMismatches = new TreeMap<>();
 

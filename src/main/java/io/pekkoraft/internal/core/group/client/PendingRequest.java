@@ -174,7 +174,9 @@ public final class PendingRequest<A> {
 
   /**
    * Returns true if the request may be sent only to a peer that is known to lead, and therefore
-   * must not be used to search for the leader.
+   * must not be used to search for the leader. If a peer that is tried in the search did not
+   * answer, the outcome would be unknown, and a request with the policy {@link Retry#AT_MOST_ONCE}
+   * could not be retried.
    */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
@@ -208,7 +210,8 @@ public final class PendingRequest<A> {
 
   /**
    * Reverses {@link #hold}, so that the retrier sends the request when it is due. Also resets the
-   * backoff, because the rejections so far were caused by earlier requests of the sequence.
+   * backoff, because the group applies the commands of a {@link CommandSequence} in order, and has
+   * rejected this command so far only because an earlier command was missing.
    */
   void release() {
     isHeld = false;
@@ -308,10 +311,11 @@ public final class PendingRequest<A> {
   /**
    * Completes the request with a failure.
    *
-   * <p>A {@link CommandRefused} applies to only one attempt. If other attempts of a request with
-   * the policy {@link Retry#UNTIL_DEADLINE} may have taken effect, the request is therefore
-   * reported as timed out with an unknown outcome. An error from the state machine applies to all
-   * attempts, and is reported unchanged.
+   * <p>A {@link CommandRefused} proves only that the rejected attempt had no effect. If other
+   * attempts of a request with the policy {@link Retry#UNTIL_DEADLINE} may have taken effect, the
+   * request is therefore reported as timed out with an unknown outcome. An error from the state
+   * machine is the result of the command itself, whichever attempt delivered it, and is reported
+   * unchanged.
    */
   void failed(Throwable failure) {
     if (failure instanceof CommandRefused refused

@@ -364,8 +364,9 @@ public final class RequestRetrier {
 
   /**
    * Returns the delay before the next attempt after a {@code NotLeader} reply, in nanoseconds. A
-   * request that is sent only to a known leader backs off after repeated rejections, because that
-   * leader may be transferring leadership.
+   * request that is sent only to a known leader backs off after repeated rejections, because a
+   * leader that is transferring its leadership rejects commands with {@code NotLeader} until the
+   * transfer ends.
    */
   private long delayAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) { // Ask each peer once without a delay, and then back off.

@@ -241,9 +241,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
               REPLY_TIMEOUT,
               onReply(to));
     }
-    // When resuming after an index, open with an atLeast read, which also validates that index. A
-    // peer rejects such a read as NO_SUCH_INDEX only after its leader has confirmed that the index
-    // does not exist.
+    // When resuming after an index, open with an atLeast read, which a peer answers only once it
+    // has applied that index. The read also validates the index: a peer rejects it as
+    // NO_SUCH_INDEX, but only after its leader has confirmed that the index does not exist.
     var consistency =
         start.after().map(ReadConsistency::atLeast).orElseGet(ReadConsistency::linearizable);
     return setup
@@ -296,10 +296,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       hasDemand = false;
       listener.received(notifications);
     } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
-      // This search started because a peer reported that it belongs to another group. An empty page
-      // proves that the subscriber's group still exists, so stop the search. In contrast, an empty
-      // page does not stop a search for values that a peer has discarded, because the answering
-      // peer may simply not have applied those commands yet.
+      // This search started because a peer reported that it belongs to another group of the same
+      // name, for example one that was restored from a backup. An empty page proves that the
+      // subscriber's group still exists, so stop the search. In contrast, an empty page does not
+      // stop a search for values that a peer has discarded, because the answering peer may simply
+      // not have applied those commands yet.
       endSearch();
     }
   }

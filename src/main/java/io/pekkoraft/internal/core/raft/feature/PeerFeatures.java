@@ -86,7 +86,8 @@ public final class PeerFeatures {
    *
    * @param forgetLeader makes the peer a follower that has no known leader
    * @param mayBeInterimLeader returns true if the peer could be elected now, but could not serve
-   *     clients as the leader
+   *     clients as the leader, for example because it has lost its snapshot; see {@link
+   *     FollowerRepair}
    * @param campaign makes the peer a pre-candidate
    */
   public PeerFeature ofFollower(
@@ -156,8 +157,10 @@ public final class PeerFeatures {
    * once, after the peer has become a follower for the first time.
    */
   public void onPeerStart() {
-    // Keep the full timeout while the peer's promise not to vote is valid, because a leader that
-    // has been removed from the group may still rely on that lease (thesis §6.4.1).
+    // Keep the full timeout while the peer is bound by its promise to a leader not to vote or
+    // become a candidate (see LeasePromise). This applies even to the only voter, because a leader
+    // that has been removed from the group may still answer reads on the strength of that promise
+    // (thesis §6.4.1).
     if (!peer.leasePromise().isValid()) {
       staggeredElection().shortenFirstTimeout();
     }

@@ -132,7 +132,8 @@ public final class SnapshotInstaller {
   /**
    * Postpones the leader's snapshot: requests a copy of the on-disk data, publishes the progress of
    * the copy, and sends {@code ack} to the leader. If the copy has stalled with a problem, no reply
-   * is sent, so that a leader that is moving a replica to this node eventually aborts the move.
+   * is sent, so that a leader that is adding this peer as a voter sees no progress, and eventually
+   * rejects the membership change.
    */
   private void postpone(PeerId leader, SnapshotAck ack, Optional<CopyProgress> copy) {
     var position = postponed.orElseThrow().position();
@@ -184,7 +185,9 @@ public final class SnapshotInstaller {
     var copy = copyProgress();
     var ack = receiver.dataBehind(behind.attempt(), copy.isPresent());
     if (ack.isEmpty() || leader.isEmpty()) {
-      return; // The attempt was canceled, or the leader is unknown.
+      // The receiver has already abandoned this attempt to receive the snapshot, or the leader is
+      // unknown.
+      return;
     }
     postponed = meta;
     snapshots.keepOnly(List.of()); // Deletes the received file.
@@ -202,7 +205,7 @@ public final class SnapshotInstaller {
   private void acknowledge(
       ReceiveResult result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
     if (ack.isEmpty()) {
-      return; // The attempt was cancelled.
+      return; // The receiver has already abandoned this attempt to receive the snapshot.
     }
     leader.ifPresent(to -> outbox.sendNow(to, reply(ack.get())));
     if (context.diskState().isEmpty()) {
@@ -228,7 +231,7 @@ public final class SnapshotInstaller {
   private boolean onReceived(Received received, Optional<PeerId> leader) {
     var ack = receiver.installed(received.attempt());
     if (ack.isEmpty()) {
-      return false; // The attempt was cancelled.
+      return false; // The receiver has already abandoned this attempt to receive the snapshot.
     }
     postponed = Optional.empty();
     publishedTenths = 0;

@@ -37,8 +37,9 @@ record GroupDiscoveryReplies(
     } else if (!known.isMember(from)
         && !request.founders().equals(Configuration.NONE)
         && !state.identity().initialConfiguration().allows(from, request.incarnation())) {
-      // The sender is a founding member that was removed and now has a new journal. Report a
-      // mismatch, so that the sender does not bootstrap a second group.
+      // The sender is a founding member that was removed from the group and has since started with
+      // an empty disk. Report a mismatch, because a peer that receives one stops acting as a
+      // founding member, and so cannot bootstrap a second group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!known.isMember(from)) {
       otherGroupDetector.onDiscoveryRequest(request);

@@ -214,10 +214,11 @@ public final class GroupFormation {
    * bootstrapped.
    *
    * <p>Normally these are all other founding members. However, a member that the placement driver
-   * is replacing may never answer, and the replacement can complete only after the group exists.
-   * After {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer therefore stops waiting for
-   * such a member, provided that the remaining founding members are a quorum. All founding members
-   * remain voters, so two groups with the same founding members cannot both have a quorum.
+   * is moving to another node may never answer. The move is a membership change, so it can complete
+   * only after the group exists. After {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer
+   * therefore stops waiting for such a member, provided that the remaining founding members are a
+   * quorum. The members that are no longer awaited are still voters in the initial configuration,
+   * so two groups with the same founding members cannot both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
@@ -249,7 +250,8 @@ public final class GroupFormation {
    * Bootstraps the group if this peer is the founding member with the lowest id, and the discovery
    * request of every {@linkplain #awaitedFounders awaited founding member} lists the same
    * incarnations that this peer knows. A request that lists other incarnations may be outdated: it
-   * may have been sent while another founding member still had a disk with the group's data.
+   * may have been sent before another founding member changed its disk, so it does not prove that
+   * all disks are empty now.
    */
   private void foundIfAllAreEmpty() {
     var discoveredFounders = discoveredFounders();
@@ -273,16 +275,17 @@ public final class GroupFormation {
   }
 
   /**
-   * Chooses the id of the group that this peer bootstraps. The id is normally a random odd number,
-   * because an even id encodes the index at which its group starts. If the group replaces a deleted
-   * group, or if its state machine issues fencing tokens (terms or indexes that must keep
-   * increasing even if the group is replaced), the id is even and determines the group's first term
-   * and index (see {@link NewStart}).
+   * Chooses the id of the group that this peer bootstraps. The id also tells every founding member
+   * where the group's log starts. Normally the id is a random odd number, which means that the log
+   * starts at index 1. If the group replaces a deleted group, or if its state machine issues
+   * fencing tokens (terms or indexes that must keep increasing even if the group is replaced), the
+   * id is an even number, which is also the group's first term and index (see {@link NewStart}).
    *
    * <p>A group that replaces a deleted group must not reuse that group's terms and indexes. This
    * peer may be running on a new node or a new disk, so it also considers the deleted groups that
    * the other founding members report. If all disks are new, no founding member knows of a former
-   * group, and only the wall clock can ensure that fencing tokens keep increasing.
+   * group, so {@code NewStart} also derives the number from the wall clock, to keep fencing tokens
+   * increasing.
    */
   private GroupId newGroupId() {
     var reported =
@@ -343,8 +346,8 @@ public final class GroupFormation {
     var before = discoveryRequests.put(request.from(), request);
     if (before == null || !before.incarnation().equals(request.incarnation())) {
       discoveryRounds = before == null ? 0 : discoveryRounds;
-      // Notify all founding members, because each of them has to learn which incarnations this peer
-      // knows.
+      // Notify all founding members, because the group is bootstrapped only when their discovery
+      // requests all list the same incarnations (see foundIfAllAreEmpty).
       founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
     if (!request.receiverIncarnation().equals(Optional.of(incarnation))) {

@@ -31,8 +31,8 @@ public interface KnownPeers {
   default void onOtherIncarnation(PeerId from) {}
 
   /**
-   * Decides whether the sender of a discovery request, which belongs to no group yet, may join this
-   * group.
+   * Decides whether the sender of a discovery request may join this group. A peer that belongs to
+   * no group yet sends such requests to find its group; see {@link GroupFormation}.
    *
    * @return true if this peer is the leader and admits the sender, because the sender is being
    *     added or is a learner

@@ -44,7 +44,9 @@ public final class OtherGroupDetector {
   private final Outbox outbox;
   private final SortedMap<PeerId, OtherGroupPeer> otherGroupPeers = new TreeMap<>();
 
-  /** The last discovery request that indicates a {@link #problem}. */
+  /**
+   * The last discovery request that indicates a {@link #problem}; see {@link #onDiscoveryRequest}.
+   */
   private Optional<Discovery> discovery = Optional.empty();
 
   /**
@@ -147,7 +149,8 @@ public final class OtherGroupDetector {
   /**
    * Returns whether the founding members of this peer's group differ from the founding members that
    * are configured now. Returns false if this peer was added to its group later, or if an operator
-   * created the group with {@code recover --new-group}.
+   * created the group from one surviving peer with {@code recover --new-group}, because a
+   * difference is expected in both cases.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();
@@ -172,8 +175,9 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Handles a discovery request from a peer that belongs to no group and is not a member of this
-   * peer's group. Records the request if it indicates a {@link #problem}.
+   * Handles a discovery request whose sender is not a member of this peer's group. A peer that
+   * belongs to no group sends such requests to find or bootstrap its group; see {@link
+   * GroupFormation}. Records the request if it indicates a {@link #problem}.
    */
   public void onDiscoveryRequest(DiscoverGroup request) {
     // The request indicates a problem only if this peer is configured with the same founding

@@ -23,7 +23,8 @@ import org.slf4j.event.Level;
  * every message carries the id of the sender's group, and replies carry the sender's
  * <em>incarnation</em>, a random number that a peer chooses when it starts with an empty disk.
  *
- * <p>This class also answers the discovery requests of peers that do not belong to a group yet.
+ * <p>This class also answers the discovery requests with which peers that do not belong to a group
+ * yet search for their group; see {@link GroupFormation}.
  */
 public final class SenderCheck {
   /** The result of the check: what the current role has to do with the message. */

@@ -87,8 +87,9 @@ public final class CommandAdmission {
     try {
       requireCapacityInLog();
     } catch (Overloaded full) {
-      // If the state cannot be serialized, report that fault instead of the overload, because
-      // waiting for the next snapshot would not help.
+      // If the state cannot be serialized, report that fault instead of the overload. Only a
+      // snapshot can shorten a full log, and no snapshot can succeed with this fault, so the client
+      // must not be advised to wait.
       throw stateFault.refusal(state.group()).map(RaftException.class::cast).orElse(full);
     }
   }
@@ -152,8 +153,9 @@ public final class CommandAdmission {
   }
 
   /**
-   * Rejects a command if the state machine's pending timers, which every peer keeps in memory,
-   * exceed their total size limit. The leader checks this limit before it appends the command. The
+   * Rejects a command if the state machine's pending timers exceed their total size limit. A
+   * pending timer holds a command that the state machine has scheduled for later, and every peer
+   * keeps these timers in memory. The leader checks this limit before it appends the command. The
    * limit cannot be checked when the command is applied, because the size depends on the
    * serializers. The peers might compute different sizes, and so reach different outcomes for the
    * same command.
@@ -214,7 +216,8 @@ public final class CommandAdmission {
 
   /**
    * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size} or its
-   * share of the memory budget. This can happen when a snapshot is slow or fails.
+   * share of the memory budget, which limits the logs of all peers on the node together. Only a
+   * snapshot lets the peer discard entries, so this can happen when a snapshot is slow or fails.
    */
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();
@@ -256,7 +259,8 @@ public final class CommandAdmission {
   /**
    * Serializes a command, and checks that it can be deserialized and is within the size limit.
    *
-   * @param command the command; null for a session request that carries no command
+   * @param command the command; null for a request that only opens, keeps alive or closes a client
+   *     session
    * @throws CommandRefused if the command cannot be serialized and deserialized, or is too large
    * @throws Overloaded if the state machine's pending timers are so large that no further command
    *     is accepted
@@ -297,9 +301,10 @@ public final class CommandAdmission {
   }
 
   /**
-   * Checks that an operator may skip the entry at {@code index}. The entry must be a command that
-   * this leader has failed to apply and that is not being skipped yet. An entry that the leader has
-   * applied must not be skipped, because a client may already have received its result.
+   * Checks that an operator may skip the entry at {@code index}, which means that all peers
+   * continue without applying it. The entry must be a command that this leader has failed to apply
+   * and that is not being skipped yet. An entry that the leader has applied must not be skipped,
+   * because a client may already have received its result.
    *
    * @throws ChangeRefused if the entry must not be skipped
    */

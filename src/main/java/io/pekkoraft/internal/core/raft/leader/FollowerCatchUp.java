@@ -108,16 +108,18 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Returns whether {@code follower} is receiving a snapshot because it has lost its state, rather
-   * than because its log is behind. Such a follower cannot lead.
+   * Returns whether {@code follower} is receiving a snapshot because it has asked for one, rather
+   * than because its log is behind. A follower asks if it cannot rebuild its state machine's state,
+   * for example because its own snapshot is unreadable. Such a follower cannot lead.
    */
   public boolean isRefilling(PeerId follower) {
     return snapshots.isSendingTo(follower) && !followers.all().get(follower).isAwaitingSnapshot();
   }
 
   /**
-   * Releases the log entries that all peers have stored. Also releases the snapshot, the entries
-   * and the journal page that are held for a follower that is paused because its disk is full, or
+   * Lets the journals discard the entries that they retain for lagging peers, as far as all peers
+   * have stored them (see {@link LeaderRetention}). Also releases the snapshot, the entries and the
+   * journal page that are held for a follower that receives no entries because its disk is full, or
    * that has not answered for {@code MAX_SILENCE}.
    */
   public void releaseUnneeded() {

@@ -48,8 +48,9 @@ public final class FollowerTracker {
   private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
 
   /**
-   * For each follower whose replication was restarted, the heartbeat round in which the restart
-   * happened. The follower's replies to earlier rounds are ignored.
+   * For each follower whose progress was reset by {@link Replicator#restartReplication}, the
+   * heartbeat round in which that restart happened. The follower's replies to earlier rounds are
+   * ignored.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
@@ -288,7 +289,8 @@ public final class FollowerTracker {
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
    * when other voters fail. Called on each heartbeat tick. For each voter that has answered since
-   * the previous tick, the length of its preceding silence is reported to {@link LeaderContact}.
+   * the previous tick, the length of its preceding silence is reported to {@link LeaderContact},
+   * which extends the election timeout to cover such delays.
    */
   public void adaptElectionTimeout() {
     var current = silence();

@@ -109,7 +109,8 @@ public final class HeartbeatSender {
 
   /**
    * Sends an additional heartbeat round to all followers, to confirm reads or to reach new members.
-   * The round does not postpone the next heartbeat.
+   * Unlike {@link #sendImmediately}, this method does not postpone the time at which {@link
+   * #sendIfOverdue} considers a heartbeat overdue.
    */
   void sendRound() {
     sendRound(followers.all().keySet(), /* mayCoalesce= */ false);
@@ -118,7 +119,7 @@ public final class HeartbeatSender {
   /**
    * Sends a heartbeat round only to the fastest followers that form a quorum with the leader, or to
    * all followers if the fastest are not known yet. If one of these followers does not answer, the
-   * replies to the next heartbeat can confirm the round.
+   * next regular heartbeat, which goes to all followers, provides the quorum of replies instead.
    */
   void sendRoundToFastestQuorum() {
     var fastest = rounds.fastestQuorum(state.configuration());
@@ -129,8 +130,9 @@ public final class HeartbeatSender {
    * Sends a heartbeat round to the followers that {@link QuorumFirst} does not defer, or to all
    * followers if the remaining peers are not a quorum. Followers are deferred only while the leader
    * is busy. A round to a deferred follower would carry the entries that the follower is missing,
-   * so each read would cause a disk write on that follower. If a follower that was asked does not
-   * answer, the replies to the next heartbeat can confirm the round.
+   * so each round that confirms a read would cause a disk write on that follower. If a follower
+   * that was asked does not answer, the next regular heartbeat, which goes to all followers,
+   * provides the quorum of replies instead.
    */
   void sendRoundWithoutDeferredFollowers() {
     var asked = new TreeSet<>(followers.all().keySet());
@@ -142,7 +144,8 @@ public final class HeartbeatSender {
 
   /**
    * Records that a heartbeat interval has passed, for the components that measure time in
-   * intervals: {@link QuorumFirst}, the snapshot transfers and {@link #keepsUp}.
+   * intervals: {@link QuorumFirst}, the snapshot transfers ({@link LeaderSnapshots}) and {@link
+   * #keepsUp}.
    */
   private void endInterval() {
     quorumFirst.intervalEnded(
@@ -166,8 +169,10 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Sends a heartbeat that may overtake large entries on a slow link. The ordinary heartbeat waits
-   * behind those entries, and could arrive after the follower's election timer has expired.
+   * Sends a heartbeat that may overtake large entries on a slow link. The message names the origin
+   * of the log as its preceding entry, so it does not depend on the entries in flight. The ordinary
+   * heartbeat waits behind those entries, and could arrive after the follower's election timer has
+   * expired.
    */
   private void sendOutOfBand(PeerId follower) {
     outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));

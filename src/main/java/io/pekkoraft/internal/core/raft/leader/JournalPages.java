@@ -34,7 +34,8 @@ final class JournalPages {
    *
    * @param requested the index of the entry for which the page was read
    * @param entries the entries of the page. Once all of them have been sent, they are discarded and
-   *     only the position of the last entry is kept, because heartbeats still need that position
+   *     only the position of the last entry is kept, because heartbeats to the follower name that
+   *     position as their preceding entry
    */
   private record Page(LogIndex requested, RaftLog entries) {}
 
@@ -124,9 +125,10 @@ final class JournalPages {
   }
 
   /**
-   * Returns the maximum size of a page in bytes. The size is half of the follower's in-flight
-   * window, so that two pages fill the window. It is reduced if one page for each group on this
-   * node would exceed a quarter of the memory budget.
+   * Returns the maximum size of a page in bytes. The size is half of the limit on unacknowledged
+   * bytes for one follower, so that two pages reach that limit. It is reduced if one page for each
+   * group on this node would exceed a quarter of the memory budget that the peers of the node share
+   * for their logs.
    */
   private long pageBytes() {
     return Math.min(

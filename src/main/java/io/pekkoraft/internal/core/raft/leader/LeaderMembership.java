@@ -112,7 +112,7 @@ public final class LeaderMembership implements KnownPeers {
     knownIncarnations.put(state.id(), state.incarnation());
     // Notify the peers that the latest change removed, because the previous leader may not have
     // done so. Skip peers that were moved away by the placement driver (which assigns peers to
-    // cluster nodes), because their nodes delete them and they would not answer.
+    // cluster nodes), because such a peer is stopped and deleted by its node, and would not answer.
     state.membership().removedPeers().stream()
         .filter(removed -> !removed.equals(state.id()) && !context.isMoving(removed))
         .forEach(this::notifyRemovedPeer);
@@ -405,9 +405,10 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * Returns whether the leader may record the incarnation in {@code reply} as the follower's
-   * incarnation. The reply must answer an {@code AppendEntries} that was sent since replication to
-   * the follower last started. Other replies, such as replies to snapshot chunks, may be delayed
-   * messages from an earlier incarnation.
+   * incarnation. The reply must answer an {@code AppendEntries} that was sent since the leader last
+   * started or {@linkplain Replicator#restartReplication restarted} replication to the follower.
+   * Other replies, such as replies to snapshot chunks, may be delayed messages from an earlier
+   * incarnation.
    */
   private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
@@ -417,9 +418,9 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Lets the sender of a discovery request, which belongs to no group yet, join this group if it is
-   * being added as a voter or is a learner. If a new voter has changed its incarnation while
-   * catching up, the membership change fails.
+   * Lets the sender of a discovery request join this group if it is being added as a voter or is a
+   * learner. A peer that belongs to no group yet sends such requests to find its group. If a new
+   * voter has changed its incarnation while catching up, the membership change fails.
    *
    * @return true if the sender is admitted
    */
@@ -443,8 +444,9 @@ public final class LeaderMembership implements KnownPeers {
       return false;
     }
     // Restart replication if the leader has recorded progress for an earlier incarnation, because
-    // the sender's log is now empty. The earlier incarnation is missing from knownIncarnations if
-    // it has answered only snapshot chunks.
+    // the sender's log is now empty. The second condition covers an earlier incarnation that has
+    // answered only snapshot chunks: it has a match index, but checkIncarnation has not recorded it
+    // in knownIncarnations.
     if (!hasSameIncarnation
         || !knownIncarnations.containsKey(from) && followers.match(from).isAfter(LogIndex.ZERO)) {
       knownIncarnations.remove(from);

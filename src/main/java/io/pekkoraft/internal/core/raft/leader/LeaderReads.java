@@ -97,8 +97,10 @@ public final class LeaderReads {
   }
 
   /**
-   * Returns whether the leader should check for an overdue heartbeat before it handles a read. The
-   * check costs more than adding a read to the next round, so most linearizable reads skip it.
+   * Returns whether the leader should call {@link HeartbeatSender#sendIfOverdue} before it handles
+   * a read. That call keeps heartbeats on time when many reads delay the timer's message in the
+   * mailbox. It costs more than adding a read to the next round, so most linearizable reads skip
+   * it.
    */
   public boolean needsHeartbeatCheck(ReadConsistency consistency) {
     return !(consistency instanceof ReadConsistency.Linearizable)
@@ -134,10 +136,10 @@ public final class LeaderReads {
   }
 
   /**
-   * Records that the commit index covers all writes that completed before the last confirmed
-   * heartbeat round started. Reads that accept a stale state use this record to determine the age
-   * of the state. Nothing is recorded until an entry of this leader's term is committed, because
-   * the commit index may be outdated until then (§8).
+   * Records that the commit index covers all writes that completed before the start of the last
+   * heartbeat round that a quorum has answered. Reads that accept a stale state use this record to
+   * determine the age of the state. Nothing is recorded until an entry of this leader's term is
+   * committed, because the commit index may be outdated until then (§8).
    */
   private void recordFreshness() {
     if (state.log().committed().isAtLeast(firstOwnIndex)) {

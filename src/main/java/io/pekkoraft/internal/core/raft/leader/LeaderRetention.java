@@ -65,11 +65,12 @@ final class LeaderRetention {
 
   /**
    * Makes the journal retain the entries after the current snapshot until {@code follower} has
-   * caught up with the leader's in-memory log. Nothing is pinned if the snapshot fits into one
-   * chunk and no on-disk data has to be copied, because sending another such snapshot costs less
-   * than retaining entries beyond {@code keep-size}. On-disk data belongs to a state machine that
-   * keeps its data outside its snapshots, so that the follower may have to copy the data from
-   * another node.
+   * caught up with the leader's in-memory log.
+   *
+   * <p>Nothing is pinned if the snapshot fits into one chunk, because sending another such snapshot
+   * costs less than retaining entries beyond {@code keep-size}. The exception is a state machine
+   * that keeps its data on disk, outside its snapshots. Its snapshot is small, but the follower may
+   * first have to copy that data from another node, which can take long.
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {
@@ -89,8 +90,8 @@ final class LeaderRetention {
    */
   void update() {
     var base = state.log().base().index();
-    // A follower that is copying its on-disk data from another node is always offered the newest
-    // snapshot, so its pin advances to the index of that snapshot.
+    // A follower that is copying its on-disk data from another node is always sent the newest
+    // snapshot (see LeaderSnapshots), so its pin advances to the index of that snapshot.
     pins.replaceAll(
         (follower, index) ->
             index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));
@@ -103,8 +104,9 @@ final class LeaderRetention {
     for (var progress : followers.values()) {
       storedByAll = storedByAll.min(progress.match());
     }
-    // Release entries only if a snapshot includes some that are not released yet, so that the
-    // followers normally receive one message per snapshot and not one per heartbeat.
+    // Send ReleaseLog only if it lets the journals discard more entries, which requires that a
+    // snapshot includes them. The followers then normally receive one such message per snapshot and
+    // not one per heartbeat.
     if (storedByAll.min(state.log().compacted()).isAfter(released)) {
       released = storedByAll;
       var release = new ReleaseLog(state.id(), state.term(), released);

@@ -39,7 +39,9 @@ import org.slf4j.event.Level;
  * <p>If the state machine keeps its data on disk, as the event store (this library's replicated
  * Pekko Persistence journal) does, the snapshot does not contain that data. The follower may then
  * have to <em>copy</em> the data from another node before it can install a snapshot. This class
- * takes no part in the copy. It only keeps offering the leader's newest snapshot, so the leader
+ * takes no part in the copy. It only keeps <em>offering</em> the leader's newest snapshot: it
+ * starts a transfer, which the follower <em>postpones</em> by replying that it is still copying.
+ * The follower needs only the entries after the snapshot that it finally installs, so the leader
  * does not have to retain its log for the whole duration of the copy.
  */
 public final class LeaderSnapshots {
@@ -231,7 +233,9 @@ public final class LeaderSnapshots {
    * Returns whether the transfer to {@code follower} is waiting for disk work that reports no
    * progress and can take long for a large state. Either this leader is reading the snapshot, or
    * the follower is loading the snapshot or copying its on-disk data from another node. A follower
-   * whose copy has a problem stops answering, and then no longer counts as waiting.
+   * whose copy has stalled deliberately stops answering the transfer, and after a while no longer
+   * counts as waiting. {@link LeaderMembership} does not time out a new voter while this method
+   * returns true.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
@@ -246,8 +250,9 @@ public final class LeaderSnapshots {
 
   /**
    * Returns how long {@code follower} has not answered its snapshot transfer, for example because
-   * it is out of disk space. Returns zero if there is no transfer. The leader retains log entries
-   * for each transfer, so it aborts a transfer that remains unanswered for too long.
+   * it is out of disk space. Returns zero if there is no transfer. The leader retains the log
+   * entries that the follower will need after the snapshot, so {@link FollowerCatchUp} aborts a
+   * transfer that remains unanswered for too long.
    */
   Duration unansweredFor(PeerId follower) {
     var sender = senders.get(follower);
@@ -267,8 +272,8 @@ public final class LeaderSnapshots {
     copying.forEach(this::offerNewest);
     senders.forEach(
         (follower, sender) -> {
-          // Resend nothing while chunks of this transfer are still being read from disk, because
-          // further reads would delay those chunks.
+          // Resend nothing while chunks of this transfer are still being read from disk, because a
+          // resend would read chunks again and delay the pending reads.
           if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {
             sender.tick();
           }

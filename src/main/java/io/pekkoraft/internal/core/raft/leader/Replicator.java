@@ -64,7 +64,7 @@ public final class Replicator {
   /**
    * The group's elapsed time, in milliseconds, in the last entry timestamp that this leader has
    * appended; -1 before the leader's first entry. The elapsed time is the time that the group's
-   * leaders have measured with their monotonic clocks.
+   * leaders have measured with their monotonic clocks; see {@link EntryTimestamp}.
    */
   private long lastStampMillis = -1;
 
@@ -143,8 +143,8 @@ public final class Replicator {
 
   /**
    * Appends an entry to the in-memory log and to the current batch, and returns the entry's index.
-   * The batch is sent when the peer handles its next {@code Flush} message, or as soon as the batch
-   * is full.
+   * The batch is sent when the peer handles the {@code Flush} message that it sends to itself
+   * ({@link PeerContext#requestFlush}), or as soon as the batch is full.
    */
   public LogIndex append(LogEntry entry) {
     Invariant.check(
@@ -254,7 +254,10 @@ public final class Replicator {
 
   // Sending AppendEntries.
 
-  /** Sends a follower the entries that are in memory, as far as its in-flight window allows. */
+  /**
+   * Sends a follower the entries that are in memory, as far as the limits on its unacknowledged
+   * messages and bytes allow.
+   */
   private void replicate(PeerId follower, Progress progress) {
     while (canSendEntries(follower, progress)) {
       var log = pages.logWithEntry(follower, progress.next()).orElseThrow();
@@ -296,13 +299,13 @@ public final class Replicator {
    * records them in the follower's progress.
    *
    * @param mayCoalesce true if the message may wait briefly to be combined with messages of other
-   *     groups. It waits only if the follower already has all entries
+   *     groups. The message waits only if the follower already has all entries
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
     // If the entry before nextIndex is no longer in memory, the message names the oldest position
-    // that is still in memory instead. The follower rejects that heartbeat, but its reply shows
-    // that it still follows this leader.
+    // that is still in memory instead. Such a message is always a heartbeat without entries. The
+    // follower rejects it, but the reply shows that it still follows this leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(

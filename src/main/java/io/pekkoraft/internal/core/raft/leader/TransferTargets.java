@@ -52,9 +52,9 @@ public final class TransferTargets {
    * Returns the best transfer target among the other voters that are {@code eligible} and to which
    * no feature {@linkplain #whyUnfit objects}, or empty if there is no such voter.
    *
-   * <p>In order of importance, a voter is preferred if it has answered recently, is not paused
-   * because of a full disk, is not receiving a snapshot, is not avoided by a feature, has a higher
-   * match index, and has answered a later heartbeat round.
+   * <p>In order of importance, a voter is preferred if it has answered recently, has not had its
+   * replication paused because its disk is full, is not receiving a snapshot, is not avoided by a
+   * feature, has a higher match index, and has answered a later heartbeat round.
    */
   public Optional<PeerId> best(Predicate<PeerId> eligible) {
     return followers.all().keySet().stream()

@@ -50,7 +50,8 @@ public final class ApplyLoop {
    * #catchUpTarget()}: the index that this peer has to apply before its status reports it as caught
    * up. The target is the first announced commit index, and moves to a later commit index only if
    * this peer lags far behind, because a healthy follower usually lags a little. If this peer's
-   * disk is full, any lag moves the target, because the lag will persist.
+   * disk is full, any lag moves the target. That lag will persist, because the leader normally
+   * stops sending entries to a follower with a full disk.
    */
   public void recordLeaderCommit(LogIndex committed) {
     var lag = committed.value() - applier.lastApplied().value();
@@ -87,7 +88,8 @@ public final class ApplyLoop {
   /**
    * Checks that this peer has not applied a command that the group skips. If it has, its state
    * differs from the state of the other peers, so this method throws an exception. A restart
-   * repairs the state, unless the peer's snapshot already includes the command.
+   * repairs the state, because the peer then applies its log again without the command, unless the
+   * peer's snapshot already includes the command.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -114,8 +116,9 @@ public final class ApplyLoop {
 
   /**
    * Applies one batch of committed entries, and schedules the next batch if more entries remain.
-   * Does nothing while the backoff for a failed entry is running, or while the state machine's disk
-   * is too far behind with its writes.
+   * Does nothing while the backoff for a failed entry is running, or while a state machine that
+   * keeps its data on disk has too many unwritten changes (see {@link
+   * PeerContext#isDiskStateLagging}).
    *
    * @return true if an entry could not be applied
    */

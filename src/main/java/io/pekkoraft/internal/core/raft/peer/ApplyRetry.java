@@ -82,8 +82,9 @@ public final class ApplyRetry {
     if (latestFailedEntry.isEmpty()) {
       failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
       if (failedEntry.isPresent()) {
-        // The failed entry is being skipped, but the SKIP entry is not committed yet. A new leader
-        // may truncate the SKIP entry, so the retries continue.
+        // The failed entry was not applied, but did not fail again either. This means that the log
+        // contains a SKIP entry for it, which is not committed yet. A new leader may truncate the
+        // SKIP entry, so the retries continue.
         scheduleRetry();
       }
       return false;

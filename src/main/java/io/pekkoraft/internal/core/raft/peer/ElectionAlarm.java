@@ -41,7 +41,7 @@ class ElectionAlarm {
 
   /**
    * True if the deadline has passed, but the alarm is letting the peer handle the messages in its
-   * mailbox before it expires.
+   * mailbox before the alarm expires.
    */
   private boolean isRecheckingMailbox;
 

@@ -40,8 +40,9 @@ public final class LeaderContact {
   private Optional<Long> votedAt = Optional.empty();
 
   /**
-   * The leader from which this peer last received a message, and that leader's term. Null if the
-   * time until the next message from a leader must not be recorded as a delay.
+   * The leader from which this peer last received a message, and that leader's term. Null before
+   * the first message from a leader, and after {@link #heardDeposedLeader} has recorded a delay, so
+   * that the same silence is not recorded twice.
    */
   private Sender lastSender;
 

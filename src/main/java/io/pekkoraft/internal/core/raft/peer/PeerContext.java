@@ -60,8 +60,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the founding members (the initial configuration) with which this peer was started. The
-   * group that the peer belongs to may have been bootstrapped by other members.
+   * Returns the founding members (the initial configuration) with which this peer was started. They
+   * come from the current start of the peer, not from its journal, so they may differ from the
+   * members that actually bootstrapped the peer's group.
    */
   public Configuration founders() {
     return setup.founders();
@@ -86,7 +87,7 @@ public final class PeerContext {
 
   /**
    * Returns whether the state machine keeps its data on a disk whose free space has fallen below
-   * the reserved amount.
+   * the amount that the node keeps in reserve; see {@link DiskState#spareBytes}.
    */
   public boolean isDiskFull() {
     return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
@@ -115,8 +116,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the wall-clock time, in milliseconds since 1970. The wall clock may jump, so it is used
-   * for entry timestamps and for timers that are due at an instant, but not for Raft's timeouts.
+   * Returns the wall-clock time, in milliseconds since 1970. The wall clock may jump, so it is not
+   * used for Raft's timeouts. It is used for the timestamps that a leader adds to log entries, and
+   * for the state machine's timers that are due at an instant.
    */
   public long wallMillis() {
     return setup.environment().wallMillis().getAsLong();

@@ -98,7 +98,10 @@ public interface PeerFeature {
   /** Called when a write to the journal may have started, and when a write has completed. */
   default void onWriteProgress() {}
 
-  /** Called directly after an entry has been applied, before the state changes again. */
+  /**
+   * Called directly after an entry has been applied, before the next entry can change the state
+   * machine's state.
+   */
   default void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}
 
   /** Called after the peer has tried to apply a batch of entries, or has installed a snapshot. */

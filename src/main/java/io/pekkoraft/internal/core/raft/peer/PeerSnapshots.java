@@ -199,11 +199,12 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Returns whether a restart would replay entries under rules that are no longer in effect, for
-   * example because the state machine's version was raised after the last snapshot. The version
-   * selects the rules by which commands are applied. The peer then takes a snapshot at once, so
-   * that it never has to replay those entries and the next release can remove the code for the old
-   * rules.
+   * Returns whether a restart would replay entries under rules that are no longer in effect. The
+   * rules by which commands are applied change when the group switches to a new version of its
+   * state machine, and after an upgrade from release 0.3.0 of this library; see {@link
+   * Applier#rulesChangedAt}. If they have changed since the last snapshot, the peer takes a
+   * snapshot at once, so that it never has to replay those entries and the next release can remove
+   * the code for the old rules.
    */
   private boolean needsFormerRules() {
     return applier.rulesChangedAt().isAfter(lastIncludedIndex());
@@ -211,8 +212,8 @@ public final class PeerSnapshots {
 
   /**
    * Removes old applied entries from memory without taking a snapshot, if the state machine keeps
-   * its data on disk. The entries remain in the journal. A snapshot would also free the memory, but
-   * would force the data to be flushed to disk.
+   * its data on disk, outside its snapshots (see {@code DiskState}). The entries remain in the
+   * journal. A snapshot would also free the memory, but would force the data to be flushed to disk.
    *
    * <p>Nothing is removed while a snapshot is being taken. The base of the log (the position before
    * its first entry in memory) must not advance past that snapshot, because the journal records the
@@ -386,10 +387,11 @@ public final class PeerSnapshots {
    * Returns whether this peer should take a snapshot to free memory. This is the case if its log
    * has reached a limit, or if the node's memory budget has asked it to free memory.
    *
-   * <p>The budget does not ask this peer while it is waiting for the slow snapshot of a larger
-   * peer. Therefore this peer also takes a snapshot on its own initiative, early enough to finish
-   * before it reaches its limit, provided that the snapshot would free a substantial part of its
-   * memory.
+   * <p>The budget asks the peers that hold the most memory first, and asks no further peer while it
+   * expects their snapshots to free enough. If those snapshots are slow, this peer could reach its
+   * limit without being asked. It therefore also takes a snapshot on its own initiative once it
+   * uses half of the memory that is available to it, provided that the entries applied since its
+   * last snapshot make up at least a quarter of that memory.
    */
   private boolean mustFreeMemory() {
     var memory = context.memory();
@@ -421,7 +423,9 @@ public final class PeerSnapshots {
   /** Whether this peer holds at least {@code limit} bytes of the memory budget. */
   public boolean hasReached(long limit) {
     if (context.memory().usedBytes() >= limit) {
-      state.updateMemoryAccount(); // The disk may have completed writes since the last update.
+      // The account includes entries that wait for the disk, and their writes may have completed
+      // since the last update.
+      state.updateMemoryAccount();
     }
     return context.memory().usedBytes() >= limit;
   }
@@ -437,7 +441,8 @@ public final class PeerSnapshots {
    *
    * <p>A leader's log is limited to {@code max-log-size}, but a follower's log may grow to twice
    * that size. Without this reserve, a group in which no peer can apply a command could not
-   * replicate the entry that skips the command.
+   * replicate the {@code SKIP} entry with which an operator makes all peers continue without that
+   * command.
    */
   public boolean mustRejectEntries() {
     return (cannotApply() || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
@@ -498,9 +503,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Clears the failure that {@link #notInstalled} has recorded. Called when the cause of the
-   * failure is resolved, because copying the data and installing the snapshot may still take hours,
-   * and the status should not report the failure for that long.
+   * Clears the failure that {@link #notInstalled} has recorded. A follower whose state machine
+   * keeps its data on disk may have to copy that data from another node before it can install a
+   * snapshot. This method is called when such a copy resumes after a problem, because the copy may
+   * still take hours, and the status should not report the failure for that long.
    */
   public void forgetNotInstalled() {
     notInstalled = Optional.empty();

@@ -100,8 +100,8 @@ public final class PeerState {
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {
-          // Skip the committed entries, because the configuration taken from the snapshot already
-          // includes them.
+          // Skip the committed entries. At this point they are exactly the entries that the
+          // snapshot includes, so the snapshot's configuration already reflects them.
           if (index.isAfter(log.committed())) {
             configurationAppended(index, entry);
           }
@@ -360,8 +360,8 @@ public final class PeerState {
 
   /**
    * Records that the peer cannot apply its log, and must continue from a leader's snapshot. This
-   * happens when the log needs an old version of the state machine that this peer no longer
-   * implements.
+   * happens when the log contains commands for an old version of the state machine's rules, which
+   * the application on this node no longer implements; see {@code VersionMismatch}.
    */
   public void requireSnapshot() {
     cannotReplay = true;
@@ -370,8 +370,8 @@ public final class PeerState {
   /**
    * Returns true if the peer has lost its snapshot or cannot apply its log, and therefore asks the
    * leader for a snapshot that includes the peer's commit index. While the peer waits, its commit
-   * index does not advance, because each snapshot would otherwise be too old by the time it
-   * arrives.
+   * index does not advance, because the peer installs only a snapshot that includes its commit
+   * index. If that index kept advancing, each snapshot would be too old by the time it arrives.
    */
   public boolean needsSnapshot() {
     return cannotReplay || isSnapshotLost();
@@ -405,9 +405,9 @@ public final class PeerState {
       membership.compactedThrough(position.index());
     } else {
       if (log.lastIndex().isAfter(position.index())) {
-        // Truncate only the entries after the snapshot, which certainly conflict with the leader's
-        // log. Earlier entries stay on disk until the snapshot replaces them, because this peer may
-        // have acknowledged them.
+        // The log does not contain the snapshot's last entry, so any entries after that index
+        // conflict with the leader's log. Truncate only these entries. Earlier entries stay on disk
+        // until the snapshot replaces them, because this peer may have acknowledged them.
         stage(new LogTruncated(position.index().next()));
       }
       membership.installSnapshot(configurationIn(snapshot));

@@ -57,8 +57,9 @@ public final class ReadReplies {
 
   /**
    * Records a confirmed read index: every write that was acknowledged before the time {@code nanos}
-   * is at or before {@code index} in the log. Once the peer has applied that index, it can use this
-   * information to answer reads that allow bounded staleness.
+   * is at or before {@code index} in the log. Once the peer has applied that index, its state is
+   * known to be no older than that time, which lets it answer reads that accept a stale state up to
+   * a given age.
    */
   public void confirmed(long nanos, LogIndex index) {
     freshness.confirmed(nanos, index, applier.lastApplied());

@@ -43,8 +43,8 @@ public interface DiskState {
     void caughtUp();
 
     /**
-     * Called when changes that the peer has applied may have been lost. The peer must stop, and
-     * restart from its snapshot.
+     * Called when the data on disk may have lost changes of entries that the peer has already
+     * applied. The peer must stop, and restart from its snapshot.
      */
     void failed(Throwable cause);
   }
@@ -107,8 +107,9 @@ public interface DiskState {
   long spareBytes();
 
   /**
-   * Makes the state machine on a leader reject writes because a quorum would need a voter whose
-   * disk is nearly full, or makes it accept writes again.
+   * Makes the state machine on a leader reject the application's writes, except those that delete
+   * data, because a quorum would need a voter whose disk is nearly full, or makes it accept writes
+   * again.
    *
    * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
    */

@@ -32,8 +32,8 @@ final class EventRetention {
   /**
    * The sequence number of the oldest event whose entries were all truncated since the last
    * compaction, or {@code Long.MAX_VALUE} if there is no such event. A replay still needs this
-   * event, because without its entries, later appends and truncations would not match the last
-   * index of the log.
+   * event, because it repeats every append and truncation in order. Without the entries of this
+   * event, the log would be too short for the events that follow it.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 

@@ -55,8 +55,8 @@ public final class MemoryBudget implements Extension {
    * <p>The event store can use this memory because its Raft logs need little heap: they unload
    * entries that have been applied, which means that the entries are removed from memory but stay
    * on disk. The unloaded entries still count in {@link #used}, because a restarted peer loads them
-   * again. The caches and queues have not filled yet at that time, so the reloaded entries do not
-   * compete with them for memory.
+   * again. The budget therefore reserves memory for them that is needed only at a start, when the
+   * caches and queues are still empty. At all other times, the caches and queues use that memory.
    */
   public enum Share {
     /**
@@ -65,7 +65,9 @@ public final class MemoryBudget implements Extension {
      */
     RECOVERIES(16),
 
-    /** The share for the pages that queries have read ahead. */
+    /**
+     * The share for the events that Pekko Persistence queries have read ahead of their consumers.
+     */
     QUERIES(8),
     /**
      * The share for requests, except large writes, that are queued in the writers. A writer is the
@@ -74,8 +76,8 @@ public final class MemoryBudget implements Extension {
     REQUESTS(8),
 
     /**
-     * The share for the head records (the sequence numbers of entities) that the event store's
-     * writers have cached.
+     * The share for the head records that the event store's writers have cached. A head record
+     * holds the current sequence number of one entity.
      */
     HEADS(16),
 
@@ -229,8 +231,9 @@ public final class MemoryBudget implements Extension {
     if (bytes < account.unfreeable) {
       setUnfreeable(account, bytes);
     }
-    // The target is the memory that cannot be freed plus half of the rest of the budget. With a
-    // lower target, each write would trigger a snapshot.
+    // The target is the memory that cannot be freed plus half of the rest of the budget. A fixed
+    // target of half the budget could be out of reach because of the memory that cannot be freed,
+    // and each write would then trigger a snapshot.
     var targetBytes = max / 2 + unfreeable / 2;
     if (grows && used > targetBytes) {
       askToFreeMemory(targetBytes);

@@ -28,8 +28,10 @@ public sealed interface PeerEvent {
   record PeerCreated(Incarnation incarnation) implements PeerEvent {}
 
   /**
-   * The group {@code reportingGroup} has reported an incarnation mismatch: it knows a peer with
-   * this name, but with another journal.
+   * The group {@code reportingGroup} has reported an incarnation mismatch: the group has a member
+   * with this peer's name, but has recorded a different incarnation for that member (see {@link
+   * PeerCreated}). This peer has therefore lost or replaced the journal with which it joined the
+   * group.
    */
   record IncarnationMismatch(GroupId reportingGroup) implements PeerEvent {}
 
@@ -53,10 +55,10 @@ public sealed interface PeerEvent {
    * serves requests, it replaces its whole log with a snapshot at that position (see {@code
    * LogRenewal}).
    *
-   * <p>Terms and indexes serve as fencing tokens, so they must exceed those of any former group
-   * with the same name. The event is written for the only peer of a group that an operator has
-   * forced (see {@link GroupForced}), and for the founding members of a group that does not start
-   * at index 1.
+   * <p>Applications use terms and indexes as fencing tokens, so these numbers must exceed those of
+   * any former group with the same name. The event is written for the only peer of a group that an
+   * operator has forced (see {@link GroupForced}), and for the founding members of a group that
+   * starts above index 1 for this reason (see {@code NewStart}).
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 

@@ -123,9 +123,10 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
-      // Use CLOCK entries rather than no-ops. Commands that release 0.3.0 of this library wrote
-      // must be applied by the rules of that release, and a NO_OP entry would switch the commands
-      // after it to the current rules.
+      // Use CLOCK entries rather than no-ops, because the kind of the latest no-op selects the
+      // rules by which commands are applied (see LogEntry.Kind.LEGACY_NO_OP). If the log contains
+      // commands that release 0.3.0 of this library accepted, a NO_OP entry before them would
+      // switch them to the current rules, and could change their outcome.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));

@@ -62,8 +62,8 @@ final class RetainedLog {
       new TreeMap<>(Map.of(LogIndex.ZERO, Term.ZERO));
 
   /**
-   * The index up to which entries must no longer be read from the journal. This index may be after
-   * the base.
+   * The index up to which entries are <em>released</em>, which means that they are no longer read
+   * from the journal for followers. This index may be after the base.
    */
   private LogIndex released = LogIndex.ZERO;
 
@@ -125,8 +125,9 @@ final class RetainedLog {
     var first = appended.first();
     var entries = appended.entries();
     if (terms.isEmpty() || !first.equals(last.next())) {
-      // Restart the index at the first new entry, because the term of the preceding entry is
-      // unknown.
+      // The new entries do not continue the entries that this class knows, so forget the known
+      // entries. The first new entry becomes the floor and cannot be read, because the term of the
+      // entry before it is unknown.
       restartAt(new LogPosition(entries.term(0), first));
     }
     var newestTerm = entries.term(entries.size() - 1);
@@ -135,8 +136,9 @@ final class RetainedLog {
         terms.put(first.plus(slot), entries.term(slot));
       }
     }
-    // Do not serve the entries up to a SKIP entry, with which an operator skips an earlier command.
-    // A follower could otherwise apply the skipped command long before it receives the SKIP entry.
+    // A SKIP entry makes all peers skip an earlier command, at an operator's request. Do not read
+    // the entries up to a SKIP entry from the journal for followers. A follower could otherwise
+    // receive and apply the skipped command long before it receives the SKIP entry.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();
@@ -193,8 +195,8 @@ final class RetainedLog {
   }
 
   /**
-   * Releases the oldest blocks, up to the base, for as long as no follower needs them or the
-   * retained entries exceed their size limit.
+   * Stops retaining the oldest blocks, up to the base, so that their events can be deleted. A block
+   * is given up if no follower needs it or if the retained entries exceed their size limit.
    */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();

@@ -92,7 +92,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /**
    * Writes a snapshot of the peer's own state.
    *
-   * @param configuration the configuration at the position of the snapshot, with its version
+   * @param configuration the group's membership configuration at the position of the snapshot, as
+   *     {@code ConfigurationFormat} encodes it for a snapshot
    */
   public record Take(CapturedState state, Bytes configuration) implements Command {}
 
@@ -287,7 +288,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
       reportIfCausedByState(id.position().index(), RoundTrip.notReadable(written, e));
-      // Deletes the unreadable snapshot, unless the peer still needs a snapshot with the same id.
+      // Delete the unreadable snapshot, which has not been added to newSnapshots. The file is kept
+      // only if the peer still needs an earlier snapshot that has the same id.
       deleteUnneeded();
       throw new SnapshotException(
           "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);

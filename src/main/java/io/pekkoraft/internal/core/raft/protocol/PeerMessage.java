@@ -107,10 +107,10 @@ public sealed interface PeerMessage extends RaftMessage {
    * Informs the receiver that the group knows it under an incarnation other than its current
    * incarnation. The receiver's replies therefore do not count toward a quorum.
    *
-   * @param version the version of the sender's configuration. A receiver with the same or a newer
-   *     version ignores the message, with one exception: if the receiver's configuration is not
-   *     committed and comes from a deposed leader, the receiver accepts the message from the
-   *     current leader
+   * @param version the version of the sender's configuration, which is the log index from which
+   *     that configuration applies. A receiver with the same or a newer version ignores the
+   *     message, with one exception: if the receiver's configuration is not committed and comes
+   *     from a deposed leader, the receiver accepts the message from the current leader
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
    *     sender
    */
@@ -226,7 +226,8 @@ public sealed interface PeerMessage extends RaftMessage {
 
     /**
      * Returns true if this message is an out-of-band heartbeat, which the network may deliver ahead
-     * of earlier messages. Such a heartbeat has index 0 as its previous position, which every log
+     * of earlier messages. The leader sends such a heartbeat while a large amount of entries is in
+     * flight to the follower. The heartbeat has index 0 as its previous position, which every log
      * contains, so the follower accepts it even if it arrives before entries that were sent
      * earlier.
      */
@@ -346,8 +347,9 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * A follower's request for a snapshot that includes the entry at {@code index}. A follower sends
-   * this request if it has lost its own snapshot, or if its state machine no longer implements the
-   * version that its log needs.
+   * this request if it has lost its own snapshot, or if its log contains commands for an old
+   * version of the state machine that the deployed code no longer implements. Installing a snapshot
+   * spares the follower from applying those commands.
    */
   record SnapshotRequest(PeerId from, Term term, LogIndex index, Incarnation incarnation)
       implements Reply {}

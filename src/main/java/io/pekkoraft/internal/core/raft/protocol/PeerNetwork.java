@@ -36,7 +36,8 @@ public interface PeerNetwork {
   /**
    * Returns the highest term or index that this founding member's node had stored for a deleted
    * group with the same name, or empty if no such group was deleted on this node. The new group
-   * must start above this number, because terms and indexes serve as fencing tokens.
+   * must start above this number, because applications use terms and indexes as fencing tokens,
+   * which must keep increasing (see {@code NewStart}).
    */
   default Optional<Long> highestNumberOfDeletedGroup() {
     return Optional.empty();

@@ -133,19 +133,20 @@ public sealed interface SelfMessage extends RaftMessage
   record DiscardLog(LogIndex through) implements SelfMessage {}
 
   /**
-   * The state that the peer has recovered from its journal. The peer's persistence actor sends this
-   * message once, before any {@link Stored}.
+   * The state that the peer has recovered from its journal. The peer's persistence actor (see
+   * {@code PeerPersistence}) sends this message once, before any {@link Stored}.
    *
-   * @param leaseNanos the duration, in nanoseconds, of the longest lease that this peer has
-   *     promised to a leader and that may still be valid
+   * @param leaseNanos the longest time, in nanoseconds, for which this peer may still be bound by a
+   *     promise to a leader not to help elect another leader (thesis §6.4.1)
    * @param base the position before {@code entries}
    * @param identity the identity of the peer, or empty if the journal is empty
    * @param isComplete false if the journal may be missing something that the peer has acknowledged
    * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
-   *     has detected no loss
-   * @param newStart the index at which the group must continue, or empty for a normal restart. If
-   *     present, the peer replaces its whole log with a snapshot at this index before it serves
-   *     requests; see {@code PeerEvent.NewStartDue}
+   *     has detected no loss; see {@code PeerEvent.Completeness}
+   * @param newStart the index at which the group must continue, for example after a recovery from
+   *     the loss of a quorum, or empty for a normal restart. If present, the peer replaces its
+   *     whole log with a snapshot at this index before it serves requests; see {@code
+   *     PeerEvent.NewStartDue}
    */
   record Recovered(
       Term term,
@@ -212,8 +213,8 @@ public sealed interface SelfMessage extends RaftMessage
   }
 
   /**
-   * The peer's persistence actor has written all peer events up to and including number {@code
-   * eventNumber}.
+   * The peer's persistence actor has written all of the peer's journal events up to and including
+   * number {@code eventNumber}. {@code PeerEventWriter} assigns these numbers.
    */
   record Stored(long eventNumber) implements SelfMessage {}
 

@@ -89,7 +89,8 @@ final class Candidate extends Role {
     }
     var electionNanos = context.nanoTime() - startedAtNanos;
     context.metrics().electionWon(electionNanos);
-    // Record the duration of the election, because it shows how quickly the other voters respond.
+    // Adapt the election timeout to the duration of this election, which shows how quickly the
+    // other voters respond.
     peer.leaderContact().recordDelay(electionNanos);
     return become.leader();
   }

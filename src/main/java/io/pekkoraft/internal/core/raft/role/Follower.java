@@ -174,8 +174,10 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if this peer's current term and its lease promise to the leader are durable. Every
-   * reply must wait for this condition, because any reply renews the leader's lease.
+   * Returns true if this peer's current term and its lease promise (the promise not to help elect
+   * another leader during the leader's lease) are durable. Every reply must wait for this
+   * condition, because the leader renews its lease on the basis of any reply, and the peer must
+   * keep the promise even after a restart.
    */
   private boolean isTermAndPromiseDurable() {
     return peer.persistence().isDurable(state.replyBarrier());
@@ -183,9 +185,9 @@ final class Follower extends Role {
 
   /**
    * Rejects entries for which this peer has no memory. The rejection specifies index 0, which every
-   * log contains, so the leader does not treat it as a log conflict and sends the same entries
-   * again. The follower still commits the entries that it already has, so that a snapshot can free
-   * their memory.
+   * log contains. The leader therefore does not treat the rejection as a log conflict, and later
+   * sends the same entries again. The follower still commits the entries that it already has, so
+   * that a snapshot can free their memory.
    */
   private void rejectForMemory(AppendEntries request) {
     peer.snapshots().freeMemoryIfNeeded();

@@ -302,12 +302,12 @@ final class Leader extends Role {
 
   /**
    * Handles a follower's progress in receiving a snapshot, and checks whether the peers that are
-   * about to become voters are catching up in time.
+   * about to become voters are catching up in time (see {@code CatchUpMonitor}).
    *
-   * <p>The check runs here as well as on heartbeats, because it limits how often a snapshot
-   * transfer may restart, and it detects a restart only as a drop in the received fraction of the
-   * snapshot. If a transfer failed and regained its previous progress between two heartbeats, a
-   * check on heartbeats alone would miss the drop.
+   * <p>That check limits how often a snapshot transfer to such a peer may restart, and detects a
+   * restart only as a drop in the received fraction of the snapshot. The check therefore runs here
+   * as well as on heartbeats. If a transfer failed and regained its previous progress between two
+   * heartbeats, a check on heartbeats alone would miss the drop.
    */
   private void onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.onInstallSnapshotReply(reply);

@@ -117,8 +117,9 @@ final class OtherHandlers {
 
   private void renewSnapshot(Role role) {
     if (role.name() == RaftStatus.Role.FOLLOWER) {
-      // Release the applied entries that this follower retains for other peers, so that the old
-      // journal records can be deleted. The leader retains those entries as well.
+      // The journal retains applied entries in case this peer becomes the leader and another peer
+      // is missing them. Stop retaining them, so that the old journal records, which may be corrupt
+      // (see RenewSnapshot), can be deleted. The current leader retains those entries as well.
       peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     }
     peer.snapshots().renew();

@@ -224,9 +224,9 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      // Fail if the group's only voter cannot load its snapshot. The exception is a snapshot that
-      // needs a different version of the state machine: only another release can load it, so the
-      // peer keeps running in order to report that to clients.
+      // Fail if this peer is the group's only voter and cannot load its snapshot. Do not fail if
+      // the snapshot needs a different version of the state machine: only another release of the
+      // application can load it, so the peer keeps running in order to report that to clients.
       if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
@@ -237,8 +237,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       snapshotFailure.ifPresent(peer.state()::loseSnapshot);
       return new RoleTransitions(peer, journal).start();
     } catch (RuntimeException e) {
-      // Close the peer's account in the shared memory budget here, because no role exists yet that
-      // would close it.
+      // Deregister the peer from the memory budget that all peers of the actor system share,
+      // because no role exists yet that would do so when the peer stops.
       memory.close();
       throw e;
     }

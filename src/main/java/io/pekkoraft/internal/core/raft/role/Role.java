@@ -140,7 +140,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
     if (verdict != SenderCheck.Verdict.ACCEPT) {
       // Drop the message, for example because the sender or this peer has lost its disk or belongs
-      // to another group. WITHDRAW means that this peer is the one at fault.
+      // to another group (see SenderCheck). WITHDRAW means that this peer, rather than the sender,
+      // is not the peer that the group expects, so it must not campaign or lead.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();
@@ -183,9 +184,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     var from = message.from();
     if (message instanceof AppendEntries request) {
       peer.leaderContact().heardDeposedLeader(request.term(), from);
-      // Reply with heartbeat round 0 instead of the request's round. The sender may have become the
-      // leader again by now, and must not mistake the reply for an answer to one of its new
-      // heartbeat rounds.
+      // A reply normally repeats the number of the request's heartbeat round, by which a leader
+      // confirms that it still leads (see HeartbeatRounds). Reply with round 0 instead. The sender
+      // may have become the leader again by now, and must not mistake this reply for an answer to
+      // one of its new rounds.
       outbox.sendNow(from, rejection(request, 0));
     } else if (message instanceof RequestVote) {
       outbox.sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));
@@ -256,7 +258,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    */
   private boolean isDisruptive(RequestVote request) {
     // A request of a newer term would depose the leader. A request of the current term is harmless
-    // if this term has a known leader; otherwise the active leader may be that of an earlier term.
+    // if this term already has a known leader. If it has none, this peer may still be bound by a
+    // lease that it promised to the leader of an earlier term, and its vote could help to replace
+    // that leader.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     return mayDepose && mayHaveActiveLeader() && !request.transfer();
   }
@@ -290,8 +294,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Wraps a handler for the expiry of the election timer as a handler of {@code CheckElectionTimer}
-   * messages. The wrapped handler runs only if the timer has actually expired. A leadership
-   * transfer that is still waiting for its result fails at that point.
+   * messages. The wrapped handler runs only if the timer has actually expired. If this peer has
+   * stepped down for a leadership transfer and has not heard from a new leader by then, the request
+   * for that transfer fails (see {@code TransferReply}).
    */
   protected final Function<CheckElectionTimer, Behavior<RaftMessage>> ifExpired(
       Supplier<Role> handler) {

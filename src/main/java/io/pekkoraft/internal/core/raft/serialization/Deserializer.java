@@ -65,8 +65,9 @@ public final class Deserializer implements Extension {
   /**
    * Deserializes the result of a command or query. In addition to the values that {@link #read}
    * accepts, this method accepts a result that was serialized with its declared type (see {@link
-   * DeclaredResults}). A declared type needs no serializer binding, so this format must not be
-   * accepted for any payload other than a result.
+   * DeclaredResults}). That format bypasses the serializer bindings, which otherwise restrict the
+   * classes that may be deserialized, so it must not be accepted for any payload other than a
+   * result.
    */
   Object readResult(byte[] bytes, int serializerId, String manifest) {
     return DeclaredResults.hasWritten(serializerId, manifest)
@@ -105,6 +106,8 @@ public final class Deserializer implements Extension {
   /**
    * Performs the same check as {@link #requireReadable}, but uses plain Pekko Serialization, so
    * that the check fails for every value that version 0.3.0 of this library could not deserialize.
+   * The check is used for the commands that a leader of that version accepted, because they must
+   * have their original outcome when the log is replayed.
    */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {

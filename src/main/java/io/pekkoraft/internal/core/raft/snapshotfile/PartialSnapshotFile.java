@@ -72,9 +72,9 @@ final class PartialSnapshotFile {
         // until commitAs writes it.
         break;
       }
-      // Write the block again, although it was read successfully. After a failed sync, the
-      // operating system may return cached data that is not on disk, and the next sync stores only
-      // the data that was written after the failure.
+      // Write the block again, although it was read successfully. If a sync of this file failed
+      // during the earlier transfer, the operating system may return cached data that is not on
+      // disk, and a new sync stores only the data that was written after that failure.
       writeBlock();
       writtenBlocks++;
       block.clear();

@@ -20,8 +20,10 @@ import java.util.stream.LongStream;
  *
  * <p>The log is split into files called segments. The index also maintains each segment file's
  * count of <em>needed</em> bytes, which determines when the file can be removed. The record of an
- * event is needed until the event is deleted or the record is copied to a newer segment. The latest
- * deletion record of each persistence id is needed as well.
+ * event is needed until the event is deleted or the record is copied to a newer segment. Events are
+ * deleted by appending a <em>deletion record</em>, which marks all events of a persistence id up to
+ * a sequence number as deleted. The latest deletion record of each persistence id is needed as
+ * well.
  */
 final class EventIndex {
   private static final long NO_POSITION = 0;

@@ -71,7 +71,8 @@ final class GroupCommit implements AutoCloseable {
   private volatile boolean canWriterBlock = true;
 
   // This lock is held during a commit, and guards the next two fields. It is not a monitor, because
-  // Thread.holdsLock does not work under Lincheck, which checks this class.
+  // the class asserts that the lock is held, and Thread.holdsLock does not work under Lincheck, the
+  // concurrency testing tool that checks this class.
   private final ReentrantLock commitLock = new ReentrantLock();
   private WalMetrics metrics;
   private List<PendingWrite> currentBatch = List.of();
@@ -194,9 +195,10 @@ final class GroupCommit implements AutoCloseable {
 
   /**
    * Submits a task that commits the waiting writes. While the disk is slow, the task runs on the
-   * dedicated {@code slowWriter} executor instead of the shared {@code writer} dispatcher, so that
-   * the syncs do not delay the actors on that dispatcher. On a fast disk, the task stays on {@code
-   * writer}, which saves a thread switch.
+   * dedicated thread of {@link WalExecutors#slowWriter} instead of on {@link WalExecutors#writer},
+   * so that the syncs do not delay the actors that share the latter. On a fast disk, the task runs
+   * on {@code writer}, which is the dispatcher of the journal's actor and therefore saves a thread
+   * switch.
    */
   private void schedule() {
     try {

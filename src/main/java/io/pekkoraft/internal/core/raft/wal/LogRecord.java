@@ -4,10 +4,10 @@ import java.nio.ByteBuffer;
 
 /**
  * A record in the embedded journal's write-ahead log: an event, a marker for a rejected event, or a
- * deletion.
+ * deletion record, which marks earlier events as deleted. See {@link Kind}.
  *
- * @param sequenceNr the sequence number of the event. For a deletion, it is the sequence number of
- *     the last deleted event
+ * @param sequenceNr the sequence number of the event. For a deletion record, it is the sequence
+ *     number of the last deleted event
  * @param bytes the whole encoded record, in the format that {@link RecordFormat} defines
  */
 record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {

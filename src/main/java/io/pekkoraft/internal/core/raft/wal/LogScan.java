@@ -199,8 +199,9 @@ final class LogScan {
               ? damaged(file, header.isEmpty() ? 0 : end, recordedBytes)
               : "the file [" + file + "] is missing";
       if (header.isEmpty() && manifest.segments().size() == 1) {
-        // Report damage instead of a lost end, because the whole journal is lost. A Raft peer that
-        // recovered from the empty journal could not detect that it had been a member of a group.
+        // Report damage instead of a lost end, because the whole journal is lost. After a lost end
+        // the journal opens, and a Raft peer would find no events in it. The peer would then start
+        // as a new peer, without noticing that it had been a member of a group.
         onDamage.accept(loss + ", so the journal has no valid segment");
       } else if (isNewest) {
         lostEnd = Optional.of(loss);

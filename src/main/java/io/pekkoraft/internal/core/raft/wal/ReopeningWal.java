@@ -123,10 +123,10 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /**
-   * Returns the error because of which the WAL is not open, or empty if the WAL is open. Like an
-   * operation, this call starts an attempt to reopen the WAL if the backoff has elapsed. A node
-   * whose health check reports the error may receive no requests, so no operation might trigger
-   * that attempt.
+   * Returns the error because of which the WAL is not open, or empty if the WAL is open. This call
+   * also starts an attempt to reopen the WAL if the backoff has elapsed. The node's health check
+   * calls this method, and a node that reports itself as unhealthy may receive no requests, in
+   * which case no operation would start that attempt.
    */
   Optional<WalException> problem() {
     if (ifOpen().isPresent()) {
@@ -188,7 +188,8 @@ final class ReopeningWal implements AutoCloseable {
     synchronized (this) {
       closed = true;
       lastWal = current;
-      // Abort the replays, because the task that reopens the WAL may be waiting for them.
+      // Abort the replays that are still reading from the failed WAL, because the task that reopens
+      // the WAL waits for them before it closes the failed instance.
       failedWal.ifPresent(Wal::abortReplays);
     }
     try {

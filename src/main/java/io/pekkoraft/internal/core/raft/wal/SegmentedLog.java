@@ -16,13 +16,14 @@ import java.util.List;
  * written.
  *
  * <p>The record of an event is <em>needed</em> until the event is deleted or the record is copied
- * to a newer segment to reclaim space ({@link SegmentCleaning}). A deletion record is needed until
- * the next deletion for the same persistence id.
+ * to a newer segment to reclaim space ({@link SegmentCleaning}). Events are deleted by appending a
+ * <em>deletion record</em>, which marks all events of a persistence id up to a sequence number as
+ * deleted. A deletion record is needed until the next one for the same persistence id is written.
  *
  * <p>A segment without needed records is removed only when a new segment is started. At that point,
- * the deletions and copies that made its records unneeded are themselves in sealed segments.
- * Therefore, even if the end of the newest segment is lost, each persistence id still has an
- * earlier state of its history, without gaps.
+ * the deletion records and copies that made its records unneeded are themselves in sealed segments.
+ * Therefore, if the end of the newest segment is lost, a persistence id may lose its latest writes,
+ * but its remaining events have no gaps.
  *
  * <p>Only one thread at a time may append or start a segment. Other threads may read and call
  * {@link #recordEnd} concurrently. The monitor of this object guards changes to the manifest.
@@ -150,9 +151,10 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Returns true if the log's files, including the spare files (files of removed segments that are
-   * kept for reuse), occupy more than twice the size of the needed records plus 11 segments. The
-   * allowance consists of 8 spare files and the 3 segments that {@link SegmentCleaning} tolerates.
-   * Repeated calls of {@link #startSegment} reclaim the excess space.
+   * kept for reuse), occupy more than twice the size of the needed records plus 11 segments. These
+   * 11 segments are the 8 spare files that {@link SegmentFiles} may keep and the 3 segments that
+   * {@link SegmentCleaning#reclaimableBytes} allows for. Repeated calls of {@link #startSegment}
+   * reclaim the excess space.
    */
   synchronized boolean isOversized() {
     return cleaning.reclaimableBytes(segments.all()) > files.roomForSpares();

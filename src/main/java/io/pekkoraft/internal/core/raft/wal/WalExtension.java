@@ -133,8 +133,10 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Creates the executor for commits on a slow disk, which has a single thread that exits when it
-   * is idle. On a shared pool, commits might have to wait for snapshot I/O.
+   * Creates the executor that writes and syncs the log while the disk is slow (see {@link
+   * WalExecutors}). It has a single thread that exits when it is idle. A shared pool for blocking
+   * I/O is not used, because the writes might have to wait there for the reading and writing of
+   * Raft snapshots.
    */
   private static Executor writerThread(ExtendedActorSystem system) {
     return new ThreadPoolExecutor(

@@ -127,7 +127,8 @@ public final class HeartbeatCoalescer {
   /**
    * Returns an upper bound for the serialized size of a heartbeat or reply, in bytes. The names of
    * the group and the peers are ASCII, so each character counts as one byte. The sender's name is
-   * counted twice because it is serialized twice.
+   * counted twice, because both the {@link PeerDelivery} and the Raft message inside it contain
+   * that name.
    */
   public static int maxSize(PeerDelivery delivery) {
     return MAX_BYTES_WITHOUT_NAMES

@@ -42,7 +42,8 @@ public final class NodeFailureDetector {
 
   /**
    * The period after the first ping in which {@link #hasJustStarted} returns true. It is long
-   * enough to establish the first connections to the other nodes and to receive their gossip.
+   * enough to establish the first connections to the other nodes and to receive the placement
+   * layer's gossip from them.
    */
   private static final Duration START_PERIOD = Duration.ofSeconds(5);
 

@@ -75,8 +75,8 @@ final class NodeLiveness {
     var sentAt = pong.sentAt();
     var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // Ignore a round-trip time above half of the upper limit, because the node may have been paused
-    // or disconnected rather than slow.
+    // Ignore a round-trip time above half of maxUnreachableAfterNanos, because the node may have
+    // been paused or disconnected rather than slow. Such a time must not extend the timeout.
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       roundTripTimes.add(Duration.ofNanos(now - sentAt), now);
     }
@@ -91,8 +91,8 @@ final class NodeLiveness {
     }
     lastPongs.put(node, lastPong);
     lastUids.put(node, uid);
-    // If this process was reported as exited, the pong disproves that: its port was only closed
-    // briefly.
+    // The transport reports a process as exited when a connection to it is refused. If this process
+    // was reported in that way, the pong disproves the report: its port was only closed briefly.
     endedUids.remove(node, uid);
     if (previous == null) {
       return List.of(new NodeEvent.Reachable(node, uid));

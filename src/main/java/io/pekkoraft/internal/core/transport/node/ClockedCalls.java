@@ -50,8 +50,9 @@ public record ClockedCalls(RaftNode node, String service) {
 
   /**
    * Sends a request like {@link RaftNode#call}, with the logical clock value appended. The clock
-   * value in the reply, and in each earlier part of the reply, is removed before the caller
-   * receives the content.
+   * value is removed from the reply before the caller receives the content. If the service replies
+   * in several parts, the same applies to the parts before the last, which are passed to {@code
+   * earlierParts}.
    */
   public CompletableFuture<StatusReply<byte[]>> call(
       Address to, byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {

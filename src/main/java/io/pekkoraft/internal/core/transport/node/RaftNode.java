@@ -154,7 +154,8 @@ public final class RaftNode implements Extension {
     CoordinatedShutdown.get(system)
         .addTask(
             // Announce the shutdown only in this phase of the coordinated shutdown, after the
-            // previous phase has transferred the leadership of this node's groups.
+            // previous phase has transferred the leadership of the groups that this node's peers
+            // lead. Other nodes treat this node as unreachable once they receive the announcement.
             ShutdownPhases.of(system).announceLeaving(),
             "pekko-raft-announce-leaving",
             this::leave);

@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeRoute {
   /**
-   * The number of consecutive ping intervals after which a silent link counts as broken, or a
-   * direct link that answers counts as working again.
+   * The number of consecutive ping intervals that decide a change of route. A route counts as
+   * <em>broken</em> after the node has been unreachable for this many intervals. A direct link
+   * counts as working again after it has answered in this many intervals.
    */
   static final int PINGS_TO_DECIDE = 3;
 
@@ -65,9 +66,9 @@ final class NodeRoute {
   private int directPongs;
 
   /**
-   * The first ping that was sent through the relay behind the last relayed request, or null if the
-   * route is not draining. A pong for this ping or a later ping shows that no relayed request is
-   * still in transit.
+   * The <em>barrier ping</em>, which is the first ping that was sent through the relay behind the
+   * last relayed request, or null if the route is not draining. A pong for this ping or a later
+   * ping shows that no relayed request is still in transit.
    */
   private @Nullable Ping barrier;
 
@@ -140,8 +141,9 @@ final class NodeRoute {
   }
 
   /**
-   * Sends a ping over the direct link. If the route is broken, the ping is also sent through the
-   * next candidate for a relay. Otherwise it is also sent through the current relay, if there is a
+   * Sends a ping over the direct link. If the route is broken (see {@link #PINGS_TO_DECIDE}), this
+   * method gives up the current relay, if any, and also sends the ping through the next candidate
+   * for a relay. If the route is not broken and has a relay, the ping is also sent through that
    * relay.
    *
    * @param candidates supplies the possible relays, which are the nodes that this node reaches
@@ -160,8 +162,9 @@ final class NodeRoute {
 
   private synchronized boolean countPing(boolean isReachable) {
     directPongs = hasDirectPong ? Math.min(directPongs + 1, PINGS_TO_DECIDE) : 0;
-    // A direct pong also resets unreachablePings, because the failure detector reports a node that
-    // is shutting down as unreachable even though the link works.
+    // On a direct route, a pong also resets unreachablePings. The failure detector reports a node
+    // that has announced its shutdown as unreachable even though the link works, and no relay is
+    // needed in that case.
     unreachablePings = isReachable || isDirect() && hasDirectPong ? 0 : unreachablePings + 1;
     hasDirectPong = false;
     return unreachablePings >= PINGS_TO_DECIDE;

@@ -159,10 +159,11 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     /**
-     * Answers a relayed ping through the same relay. The pong is withheld while this node's own
-     * route to the sender is still direct and counts as reachable, but has gone silent. The pong
-     * would cause the sender to send requests through the relay, but this node would still send its
-     * replies over the silent direct link, where they would be lost.
+     * Answers a relayed ping through the same relay. No pong is sent while this node's own route to
+     * the sender is still direct and the failure detector still reports the sender as reachable,
+     * although no direct pong has arrived recently. A pong would cause the sender to send requests
+     * through the relay, but this node would still send its replies over the direct link, where
+     * they would be lost.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());

@@ -116,9 +116,10 @@ public final class OutboundRequests {
    * Sends a client request to a peer on another node.
    *
    * @param groupId the id that the receiving group must have, or {@code GroupId.NONE} to accept any
-   *     id; see {@link ClientRequest}
-   * @param deletedGroupId the id of a group that must not answer, because this node has deleted
-   *     that group
+   *     id. The id distinguishes groups that have had the same name; see {@link ClientRequest}
+   * @param deletedGroupId the id of an earlier group with the same name, which this node has
+   *     deleted and which therefore must not answer, or {@code GroupId.NONE} if there is no such
+   *     group
    * @return the reply or an error status. The future fails with a {@link TimeoutException} if no
    *     reply arrives in time
    */
@@ -287,7 +288,9 @@ public final class OutboundRequests {
     }
     try {
       request.complete(format.readReply(reply.content()));
-    } catch (Exception e) { // The requester must get a reply in any case.
+      // Catch every exception, because the request has already been removed from inFlight, so its
+      // timer would no longer fail it.
+    } catch (Exception e) {
       onMalformed.accept(e);
       request.fail(errorForUnreadableReply(node, reply, e));
     }
@@ -295,9 +298,10 @@ public final class OutboundRequests {
   }
 
   /**
-   * Returns the error for a reply that cannot be deserialized. If the reply's type name shows that
-   * it carries a result, the request was executed and only its result is lost. Otherwise the
-   * outcome is unknown.
+   * Returns the error for a reply that cannot be deserialized. A serialized reply starts with the
+   * name of its type (see {@link ClientMessageFormat}). If that name shows that the reply carries
+   * the result of a state machine, the request was executed and only its result is lost. Otherwise
+   * the outcome is unknown.
    */
   private RaftException errorForUnreadableReply(Address node, Reply reply, Exception cause) {
     var message = "The reply of " + node + " can't be deserialized: " + cause;

@@ -17,8 +17,8 @@ final class FrameAssembler {
   static final int TYPE = 103;
 
   /**
-   * The maximum size of a fragment's content, in bytes. Sending this much data takes 16 ms at 16
-   * Mbit/s.
+   * The maximum size of a fragment's content, in bytes. The size determines how long one fragment
+   * can delay a heartbeat, for example 16 ms at 16 Mbit/s.
    */
   static final int MAX_BYTES = 32 << 10;
 

@@ -139,8 +139,8 @@ final class OutboundConnection {
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
-      // Reconnect immediately. If the connection is refused, this node learns early that the other
-      // node has stopped.
+      // Reconnect immediately. If the other node has stopped, it refuses the connection, from which
+      // ProcessEndDetector learns of the stop before a ping times out.
       connect();
     }
   }
@@ -171,7 +171,7 @@ final class OutboundConnection {
 
   /**
    * Allows the next connection attempt to start immediately. The transport calls this method when
-   * the other node is known to be running.
+   * it answers a ping from the other node, because the ping shows that the node is running.
    */
   synchronized void skipBackoff() {
     nextConnectAt = nanoTime.getAsLong();

@@ -67,9 +67,11 @@ final class SendQueue {
   }
 
   /**
-   * Returns true if the queue has room for a frame of the given stream. If a non-urgent frame is
-   * rejected while a {@linkplain MessageStream#isContiguous contiguous} stream has a backlog, the
-   * following non-urgent frames of that stream are also rejected until the backlog has been sent.
+   * Returns true if the queue has room for a frame of the given stream. The receiver of a
+   * {@linkplain MessageStream#isContiguous contiguous} stream cannot use data that follows a
+   * dropped frame. If a non-urgent frame of such a stream is rejected while earlier frames of the
+   * stream are waiting, the following non-urgent frames are therefore also rejected until the
+   * waiting frames have been sent.
    */
   synchronized boolean admit(MessageStream lane, boolean isUrgent) {
     var backlog = backlogs.get(lane);

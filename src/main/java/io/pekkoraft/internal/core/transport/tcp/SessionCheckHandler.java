@@ -99,7 +99,9 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   private void checkSession() {
     try {
       tls.refusal().ifPresentOrElse(verified::completeExceptionally, () -> verified.complete(null));
-    } catch (Exception e) { // Scala code also throws checked exceptions.
+      // The SSLEngineProvider may be written in Scala, and can then throw undeclared checked
+      // exceptions.
+    } catch (Exception e) {
 
       verified.completeExceptionally(e);
     }

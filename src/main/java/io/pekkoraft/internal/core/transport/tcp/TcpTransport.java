@@ -205,8 +205,6 @@ public final class TcpTransport implements NodeTransport {
     return null;
   }
 
-  // Sending.
-
   @Override
   public void send(Address node, NodeMessage message, int bytes) {
     var connection = outbound.get(node);
@@ -274,7 +272,9 @@ public final class TcpTransport implements NodeTransport {
     bootstrap
         .group(loops.group())
         .channel(sockets.client())
-        .disableResolver() // Netty's resolver would block the event loop.
+        // The address is already resolved. Netty's resolver would retry a failed lookup, and block
+        // the event loop.
+        .disableResolver()
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .handler(initializer(this::setUpOutbound))

@@ -60,7 +60,9 @@ public final class NodeTls {
     this.bindPort = bindPort;
     try {
       this.isMutual = inbound().engine().getNeedClientAuth();
-    } catch (Exception e) { // Scala code also throws checked exceptions.
+      // The SSLEngineProvider may be written in Scala, and can then throw undeclared checked
+      // exceptions.
+    } catch (Exception e) {
       throw new IllegalArgumentException(
           String.format(
               Locale.ROOT,

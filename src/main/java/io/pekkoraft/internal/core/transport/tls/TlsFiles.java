@@ -86,8 +86,8 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
 
   /**
    * Returns the earliest expiry time among the certificates of the chain and the authority that
-   * signed the chain. Trusted authorities that did not sign the chain are ignored, such as the old
-   * authority after a rotation.
+   * signed the chain. Trusted authorities that did not sign the chain are ignored, such as an old
+   * authority that is still trusted after a new one has replaced it.
    */
   private static Instant expiry(List<X509Certificate> chain, List<X509Certificate> authorities) {
     var issuer =

@@ -13,7 +13,8 @@ import java.util.Optional;
  * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
  *
  * @param files this node's certificate, its private key and the trusted authorities
- * @param http whether HTTP uses TLS and requires client certificates
+ * @param http whether the library's HTTP server for administration and monitoring uses TLS and
+ *     requires client certificates
  * @param betweenNodes whether nodes communicate over TLS with these files
  * @param reloadInterval the time after which the files are read again
  */

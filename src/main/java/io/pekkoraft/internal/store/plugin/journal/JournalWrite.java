@@ -178,7 +178,7 @@ final class JournalWrite {
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
         // Complete a large write on the plugin's executor. Pekko sends a separate reply for each
-        // event, and so many replies would block an event loop.
+        // event, and so many replies would block the completing thread, which also runs Raft peers.
       } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }
@@ -215,8 +215,9 @@ final class JournalWrite {
 
   /**
    * Finishes the call. The result is completed last, because that allows the next call for the
-   * persistence id to start. The next call must see any new gap in the sequence numbers, and must
-   * not find a page of events that {@code RecoveryPrefetch} obtained before this write.
+   * persistence id to start. The next call must find any gap that a rejected write has left in
+   * {@code SequenceGaps}. If that call belongs to a recovery, it also must not use the events that
+   * {@code RecoveryPrefetch} cached before this write, because they are outdated.
    */
   private void end(@Nullable Throwable failure) {
     store.prefetch().discard(id);

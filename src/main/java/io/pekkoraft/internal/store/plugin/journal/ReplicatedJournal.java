@@ -87,9 +87,10 @@ final class ReplicatedJournal extends DirectJournal {
                     .thenCompose(
                         highest -> {
                           if (toSequenceNr < Long.MAX_VALUE) {
-                            // Reject the deletion if the store has lost events up to this number,
-                            // because the snapshot that replaces the deleted events may have been
-                            // lost too.
+                            // Reject the deletion if the actor has counted events up to this number
+                            // that the store no longer has, for example after a restore. An actor
+                            // deletes events because a snapshot replaces them, and that snapshot
+                            // may have been lost too.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,
@@ -105,8 +106,8 @@ final class ReplicatedJournal extends DirectJournal {
   /**
    * Runs a call that changes the events of a persistence id, and then discards the prefetched page
    * of that id. The snapshot store prefetches this first page of events when it loads a snapshot,
-   * to save requests during a recovery. It does not wait for the journal's calls, so the page may
-   * not reflect the change.
+   * to save requests during a recovery. The snapshot store does not wait for the journal's calls,
+   * so the page may not reflect the change.
    */
   private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
     return order.run(

@@ -38,9 +38,10 @@ final class CurrentStates {
   private final Set<String> delivered = ConcurrentHashMap.newKeySet();
 
   /**
-   * The offset of the last entry that the query delivered in order, or the query's start offset
-   * before the first entry. The missed states are delivered with this offset, so that a query which
-   * resumes from one of them skips nothing.
+   * The offset of the last entry that the query delivered in offset order, or the query's start
+   * offset before the first entry. The missed states are delivered with this offset instead of
+   * their own, because they are not delivered in offset order. A query that resumes from one of
+   * them therefore skips nothing.
    */
   private volatile long position;
 

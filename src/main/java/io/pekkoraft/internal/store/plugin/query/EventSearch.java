@@ -29,8 +29,9 @@ import org.apache.pekko.stream.javadsl.Source;
  * a share of the entities) which offsets they assigned during the time range, and filters the
  * events at those offsets by timestamp. Events that were imported from another journal or store, or
  * restored by undeleting their entity, have offsets that do not reflect their timestamps, so all of
- * these events must be filtered too. A page therefore also ends after a limited number of bytes has
- * been read, even if no event has been found.
+ * these events must be filtered too. The search may therefore read many events that do not match,
+ * so a page also ends after a limited number of bytes has been read, even if no event has been
+ * found.
  */
 public final class EventSearch {
   private static final int MAX_FOUND_BYTES = 1 << 20;

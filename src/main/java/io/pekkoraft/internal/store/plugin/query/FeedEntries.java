@@ -146,7 +146,9 @@ record FeedEntries(
    * if the stream has one. In that case the stream is the source of a projection, and it also
    * includes the deleted events that are retained for projections.
    *
-   * @param start the offset up to which the caller drops the entries
+   * @param start the offset after which the query's results begin, which is passed to {@link
+   *     QueryObserver#reachesGap}. A query that starts from a time may read from an earlier offset,
+   *     and filter the entries
    */
   private Source<Entry, NotUsed> observed(FeedQuery query, long start) {
     return opening(

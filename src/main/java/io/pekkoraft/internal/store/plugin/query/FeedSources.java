@@ -54,8 +54,8 @@ public record FeedSources(PluginStore store) {
    * it.
    *
    * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the next
-   *     value. It is false for a part of a split event that has no unique offset, which a resumed
-   *     query would deliver again
+   *     value. It is false if an event adapter has split the event and this part has no offset of
+   *     its own (see {@link Offsets#ofPart}). A resumed query would deliver such a part again
    */
   public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
@@ -68,7 +68,8 @@ public record FeedSources(PluginStore store) {
    * Sequence} offset or from the time of a {@link TimestampOffset}.
    *
    * @param decode deserializes an entry into its values. It must return the same values each time,
-   *     because a resumed query skips values by their position
+   *     because a query that resumes within an entry skips the delivered values by their index in
+   *     the list
    */
   public <T> Source<Element<T>, NotUsed> read(
       Feed local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
@@ -108,9 +109,10 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * Returns the stream of a query by slices for one projection instance. It contains only the
-   * unprocessed entries of the slices that the instance owns. If the instance owns no slices, the
-   * stream reads nothing.
+   * Returns the stream of a query by slices for one projection instance. The instances of a
+   * projection divide the slices among themselves, and {@code shares} lists the slices that this
+   * instance owns. The stream contains only the unprocessed entries of these slices; see {@link
+   * OwnSlices}. If the instance owns no slices, the stream reads nothing.
    */
   private <T> Source<Element<T>, NotUsed> ofShares(
       List<Share> shares,

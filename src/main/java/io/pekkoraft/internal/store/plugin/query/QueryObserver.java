@@ -37,8 +37,10 @@ public interface QueryObserver extends Attributes.Attribute {
   void starts();
 
   /**
-   * Returns the slices of a query by slices that the projection instance owns, and the offsets up
-   * to which they have been processed. The query waits for the result, and omits all other entries.
+   * Returns the slices that the projection instance owns within a query by slices, such as {@code
+   * eventsBySlices}, and the offsets up to which these slices have been processed. Each slice is
+   * owned by at most one instance of a projection. The query waits for the result, and omits the
+   * entries of other slices and the entries that have been processed.
    */
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 

@@ -104,8 +104,9 @@ record TimeStart(
   }
 
   /**
-   * Returns the ranges of offsets above {@code after} at which older events were restored by
-   * undeleting their entity. The ranges are sorted by their start, and may overlap.
+   * Returns the ranges of offsets above {@code after} that were assigned to the restored events of
+   * undeleted entities. These events keep their old timestamps, so their offsets do not reflect
+   * their times. The ranges are sorted by their start, and may overlap.
    */
   List<TimeRanges.Range> undeletedAfter(long after) {
     return ranges.values().stream()
@@ -124,11 +125,11 @@ record TimeStart(
   }
 
   /**
-   * Returns true if the query must skip this entry, provided that it has not delivered any entry
-   * yet. This applies to an entry with a timestamp before the start time in two cases: the start
-   * time was in the future when the query started, or the difference is within the precision of the
-   * {@link TimeMark}s that map offsets to times. Otherwise, a much earlier timestamp comes from a
-   * clock that was set back, and the entry is delivered.
+   * Returns true if the query must skip this entry, provided that the query has not delivered any
+   * entry yet. This applies to an entry with a timestamp before the start time in two cases: the
+   * start time was in the future when the query started, or the difference is within the precision
+   * of the {@link TimeMark}s that map offsets to times. Otherwise, a much earlier timestamp comes
+   * from a clock that was set back, and the entry is delivered.
    */
   boolean isTooEarly(Entry entry) {
     var early = millis - entry.timestamp();

@@ -103,8 +103,9 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * entity is written concurrently, the deletion is retried a limited number of times.
    *
    * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. A
-   *     projection that starts later then has a gap, which means that it is missing events. If
-   *     false, the durable state is deleted too, and projections that start later ignore the entity
+   *     projection that starts later is then reported as having a gap, because it can no longer
+   *     read the deleted events. If false, the durable state is deleted too, and projections that
+   *     start later ignore the entity
    */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -233,9 +234,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /**
    * Resets the sequence number, the revision or both, so that they start at 1 again. The
-   * corresponding events or durable state must already have been deleted. The method first waits
-   * for the projections that still have to process the deleted data, and the stage fails with an
-   * {@link IllegalStateException} if they have not done so within the timeout.
+   * corresponding events or durable state must already have been deleted. The store retains deleted
+   * data until the projections have processed it. The method therefore first waits for those
+   * projections, and the stage fails with an {@link IllegalStateException} if they have not done so
+   * within the timeout.
    */
   public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
     if (!sequenceNr && !revision) {

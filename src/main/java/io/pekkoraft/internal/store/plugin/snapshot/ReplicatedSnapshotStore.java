@@ -89,8 +89,9 @@ class ReplicatedSnapshotStore extends SnapshotStore {
     var persistenceId = store.namespace().qualify(localId);
     var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
     var actor = sender();
-    // Register the prefetch before sending the request, so that a write which completes in the
-    // meantime discards the page.
+    // Register the prefetch before sending the request. A write that completes in the meantime then
+    // cancels the prefetch, so that the journal does not use a page of events that lacks this
+    // write.
     var prefetch = store.prefetch().begin(persistenceId, actor);
     return PluginStore.toScala(
         order
@@ -139,7 +140,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    *
    * <p>Pekko also calls this method after each failed save, to remove a partially written snapshot.
    * That call is ignored. A save is atomic here, so the call could only delete a valid snapshot,
-   * which may be the only remaining record of deleted events.
+   * and the entity may be unable to recover without that snapshot if its earlier events have been
+   * deleted.
    */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {

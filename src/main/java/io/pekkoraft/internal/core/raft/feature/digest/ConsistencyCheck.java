@@ -40,8 +40,8 @@ public final class ConsistencyCheck implements PeerFeature {
   private boolean digesting;
 
   /**
-   * The digest of the state machine's scheduled timers, taken at the log index for which the state
-   * digest is being computed.
+   * The digest of the state machine's pending timers (the commands that it has scheduled for
+   * later), taken at the log index for which the state digest is being computed.
    */
   private long timersDigest;
 
@@ -152,8 +152,9 @@ public final class ConsistencyCheck implements PeerFeature {
 
   /**
    * Returns true if the leader should append a no-op to trigger the next comparison, because the
-   * state may have changed and the check interval has elapsed. The previous no-op must have been
-   * applied, because otherwise the log of a leader without a quorum would keep growing.
+   * state may have changed and the check interval has elapsed. The result is false until the
+   * previous no-op has been applied, because a leader without a quorum would otherwise keep
+   * appending no-ops that it cannot commit.
    */
   boolean isDue() {
     return stateChanged

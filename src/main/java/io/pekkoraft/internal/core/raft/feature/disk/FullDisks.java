@@ -23,9 +23,9 @@ import java.util.TreeSet;
  *
  * <p>While the peers with free space form a quorum, the leader stops sending entries to followers
  * with a full disk, and transfers leadership if its own disk is full. Without such a quorum, the
- * group's writer (the event store's actor that proposes all writes) rejects everything except
- * deletions. The followers with a full disk then receive entries again, because only those
- * deletions can free their disks.
+ * group's writer (the event store's actor that proposes all writes) rejects all writes except those
+ * that delete data. The followers with a full disk then receive entries again, because they can
+ * free space only by applying the entries that delete data.
  */
 public final class FullDisks implements PeerFeature {
   /**
@@ -36,7 +36,8 @@ public final class FullDisks implements PeerFeature {
 
   /**
    * The minimum number of heartbeats between two attempts to transfer leadership. Attempts are
-   * spaced out because a transfer that fails delays all commands.
+   * spaced out because the leader accepts no commands during a transfer, even if the transfer fails
+   * in the end.
    */
   private static final int TRANSFER_BACKOFF_HEARTBEATS = 200;
 

@@ -18,9 +18,10 @@ import java.util.TreeMap;
  * tried, which keeps restarting the actor.
  *
  * <p>The exception is a follower whose failures are older than a successful run of the actor on
- * this node. Those failures may have been caused by an outage that affected all nodes and is now
- * over. If the actor fails on that follower again, the follower's failures are newer than the
- * successful run, so leadership does not rotate endlessly.
+ * this node. A run is successful if the actor ran for a minute or stopped itself without failing.
+ * Those failures may have been caused by an outage that affected all nodes and is now over. If the
+ * actor fails on that follower again, the follower's failures are newer than the successful run and
+ * the follower is avoided again, so leadership does not rotate endlessly.
  */
 public final class FailingActorTransfer implements PeerFeature {
   /**
@@ -31,7 +32,8 @@ public final class FailingActorTransfer implements PeerFeature {
 
   /**
    * The minimum number of heartbeats between two attempts to transfer leadership. Attempts are
-   * spaced out because a transfer that fails delays all commands.
+   * spaced out because the leader accepts no commands during a transfer, even if the transfer fails
+   * in the end.
    */
   private static final int TRANSFER_BACKOFF_HEARTBEATS = 200;
 

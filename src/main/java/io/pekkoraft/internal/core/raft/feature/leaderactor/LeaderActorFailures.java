@@ -33,8 +33,9 @@ import java.util.stream.Stream;
  */
 public final class LeaderActorFailures implements PeerFeature {
   /**
-   * The number of consecutive failures at which an actor is considered to keep failing. Because of
-   * the backoff between restarts, five failures take at least 3 seconds.
+   * The number of consecutive failures at which an actor is considered to keep failing. {@code
+   * LeaderActorSupervisor} restarts a failed actor after a backoff, so five failures take at least
+   * 3 seconds.
    */
   private static final int MAX_FAILURES = 5;
 
@@ -95,7 +96,8 @@ public final class LeaderActorFailures implements PeerFeature {
 
   /**
    * Returns true if every leader's actor that is failing in the current term has run successfully
-   * on this node in a term later than {@code term}.
+   * on this node in a term later than {@code term}. A run is successful if the actor ran for a
+   * minute or stopped itself without failing.
    */
   boolean hasSucceededAfter(Term term) {
     return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));

@@ -124,13 +124,13 @@ public final class NotificationPolls implements PeerFeature {
     } else if (!canApply()) {
       redirect(poll);
     } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
-      // Reply with an empty page that names the leader, so that the subscriber moves to the leader,
-      // which will have the next values first.
+      // Reply with an empty page (a list without notifications) that names the leader, so that the
+      // subscriber moves to the leader, which will have the next values first.
       answer(poll);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
-      // The limit for polls is twice the limit in open(), to leave room for admitted subscribers
-      // that were between two polls, and therefore not counted, when further subscribers were
-      // admitted.
+      // The limit for polls is twice the limit in open(). That method counts only the polls that
+      // are waiting, and misses the subscribers that are between two polls, so it may admit more
+      // subscribers than its limit.
       refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
       waiting.add(poll);
@@ -144,9 +144,10 @@ public final class NotificationPolls implements PeerFeature {
    * Returns true if the poll's position belongs to the log of another group with the same name, for
    * example from before a restore.
    *
-   * <p>Comparing the group ids is not enough, because a subscriber that resumes has kept only its
-   * log index. A restored group starts far above the indexes of the former group, so an index below
-   * that starting point (other than 0) identifies such a subscriber.
+   * <p>Comparing the group ids is not enough, because an application that resumes a subscription
+   * supplies only a log index, and the new subscription obtains the id of the current group from
+   * {@link #open}. A restored group starts far above the indexes of the former group, so an index
+   * below that starting point (other than 0) identifies such a subscriber.
    */
   private boolean isOfOtherLog(PollNotifications poll) {
     var after = poll.after();

@@ -44,8 +44,9 @@ import java.util.function.BooleanSupplier;
 public final class FollowerRepair implements PeerFeature {
   /**
    * The number of pre-vote requests from voters with an outdated log after which this peer
-   * campaigns to become an interim leader. The peers that are able to serve clients first have this
-   * many attempts to elect a leader among themselves.
+   * campaigns to become an interim leader; see {@link #campaignIfBlockingElections}. This peer
+   * waits for that many requests, so that the peers that are able to serve clients can first try to
+   * elect a leader among themselves.
    */
   private static final int MAX_BLOCKED_ELECTIONS = 3;
 
@@ -69,7 +70,7 @@ public final class FollowerRepair implements PeerFeature {
    * Creates the repair feature for a follower.
    *
    * @param mayBeInterimLeader returns true if this peer could be elected now, but could not serve
-   *     clients as the leader
+   *     clients as the leader, for example because it has lost its snapshot
    * @param campaign makes this peer a pre-candidate
    */
   public FollowerRepair(
@@ -112,8 +113,9 @@ public final class FollowerRepair implements PeerFeature {
 
   /**
    * Starts an election if this peer appears to prevent the other voters from being elected. That
-   * happens when this peer cannot serve as the leader, but has entries that the other voters are
-   * missing, and therefore cannot vote for them. If the peer wins, it becomes an <em>interim
+   * happens when this peer cannot serve as the leader, for example because it has lost its
+   * snapshot, but has entries that the other voters are missing. Its log is then more up to date
+   * than theirs, so it must not vote for them (§5.4.1). If the peer wins, it becomes an <em>interim
    * leader</em>, which only replicates its log and then gives up leadership.
    */
   private void campaignIfBlockingElections(PreVote request) {

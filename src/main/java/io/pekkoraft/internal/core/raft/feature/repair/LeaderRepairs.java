@@ -69,9 +69,9 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Sends {@link EntryMissing} to a follower whose newest reply rejects entries that the follower
-   * has already acknowledged. The follower itself decides whether it has lost the entries, because
-   * reordered messages can give the leader the same impression.
+   * Sends {@link EntryMissing} to a follower whose newest reply shows that its log does not contain
+   * entries that it has already acknowledged. The follower itself decides whether it has lost the
+   * entries, because reordered messages can give the leader the same impression.
    */
   private void checkRejection(AppendRejected reply) {
     var match = replicator.followers().match(reply.from());
@@ -85,9 +85,10 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Handles a follower's request for a repair barrier. For a new request, the leader discards what
-   * the follower has acknowledged so far and appends the barrier. The follower keeps repeating the
-   * request, and the leader answers a repetition once the barrier is committed.
+   * Handles a follower's request for a repair barrier. For a new request, the leader forgets which
+   * entries the follower has acknowledged, because the follower may have lost them, and appends the
+   * barrier. The follower keeps repeating the request, and the leader answers a repetition once the
+   * barrier is committed.
    */
   private void onRepairRequest(RepairRequest request) {
     if (transfer.isUnderWay()) {
@@ -114,8 +115,9 @@ public final class LeaderRepairs implements PeerFeature {
    */
   private void onSnapshotRequest(SnapshotRequest request) {
     if (successors.whyUnfit(request.from()).isPresent()) {
-      // Send nothing, because a follower with an outdated state machine could not load the leader's
-      // snapshot either.
+      // Send nothing. The follower is unfit because it implements only an older version of the
+      // state machine than the group uses (see LeaderVersion), so it could not load the leader's
+      // snapshot.
       return;
     }
     if (snapshots.includes(request.index())) {

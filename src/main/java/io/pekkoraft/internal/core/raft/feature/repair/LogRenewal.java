@@ -28,11 +28,11 @@ import java.util.Optional;
  * surviving peer the only member of a new group. Applications use terms and indexes as fencing
  * tokens, which must keep increasing, so the new group must continue above all numbers that the
  * former group may have used. The recovery tool cannot create the snapshot, because the tool does
- * not have the application's state machine. The tool cannot renumber the entries either, because
- * the command handlers have already seen the original indexes. Therefore the peer itself applies
- * its whole log at its next start, and takes a snapshot at the new position. The snapshot takes
- * effect with a single write to the journal. If the peer crashes before that write is durable, it
- * repeats the procedure.
+ * not have the application's state machine. The tool cannot renumber the entries either, because a
+ * command handler can read the index of its entry, and might compute a different state with a
+ * different index. Therefore the peer itself applies its whole log at its next start, and takes a
+ * snapshot at the new position. The snapshot takes effect with a single write to the journal. If
+ * the peer crashes before that write is durable, it repeats the procedure.
  *
  * <p>The entries after the commit index are applied as well, because a leader that was lost may
  * have committed them.

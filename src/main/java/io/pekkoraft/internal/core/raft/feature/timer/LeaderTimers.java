@@ -58,10 +58,10 @@ public final class LeaderTimers implements PeerFeature {
   private final LeadershipTransfer transfer;
 
   /**
-   * The index of the last log entry that may fire a timer. The leader fires no further timers until
-   * it has applied this entry, because only then does it know which timers are still pending.
-   * Initially this is the first entry of the leader's term, since an earlier leader may have fired
-   * timers too.
+   * The index of the newest log entry that fires, or might fire, a timer. The leader fires no
+   * further timers until it has applied this entry, because only then does it know which timers are
+   * still pending. Initially this is the first entry of the leader's term, since an earlier leader
+   * may have fired timers too.
    */
   private LogIndex awaited;
 
@@ -147,15 +147,17 @@ public final class LeaderTimers implements PeerFeature {
 
   /**
    * Appends the entries for one batch of due timers, and returns the index of the last entry.
-   * Clients can append commands before the next batch. A batch may contain as many timers as there
-   * are pending client commands, so that timers fire as fast as clients can start them.
+   * Clients can append commands before the next batch. A batch contains up to {@link #MIN_BATCH}
+   * timers, or as many timers as there are pending client commands if that number is higher, so
+   * that timers fire as fast as clients can start them.
    */
   private LogIndex fire(TimerTable timers, EntryTimestamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
       var entry = entryFor(timer);
       // Give the entry of a wall-clock timer the timestamp at which the timer was found to be due.
       // The wall clock may have jumped since the last entry timestamp, or may jump back now, but
-      // the command must not see a time before its timer's instant.
+      // the command's handler reads the time from the entry timestamp, and must not see a time
+      // before its timer's instant.
       replicator.append(timer.clock() == Timer.Clock.WALL ? entry.withStamp(now) : entry);
       if (!commands.admission().hasCapacityInLog()) {
         break;
@@ -168,7 +170,7 @@ public final class LeaderTimers implements PeerFeature {
    * Creates the log entry that fires {@code timer}. The entry normally carries the timer's command.
    * If the entry would exceed the size limit for client commands, it might not fit into a message
    * to a follower. In that case the command is omitted, a warning is logged, and each peer applies
-   * its own copy of the command.
+   * the copy of the command that it keeps in its own table of pending timers.
    */
   private LogEntry entryFor(Timer timer) {
     var entry = timer.toLogEntry(state.term());

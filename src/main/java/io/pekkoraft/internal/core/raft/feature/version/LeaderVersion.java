@@ -135,7 +135,8 @@ public final class LeaderVersion implements PeerFeature {
   /**
    * Returns whether the leader of a new group is still waiting for the other founding members to
    * report their versions. The leader waits for at most one election timeout. It accepts no
-   * commands meanwhile, because they would be applied by the rules of version 1.
+   * commands meanwhile, because a new group has version 1 in effect until the leader raises it, so
+   * the commands would be applied by the rules of version 1.
    */
   private boolean awaitsFounders() {
     return isFounding && !hadTimeForReports();
@@ -173,7 +174,8 @@ public final class LeaderVersion implements PeerFeature {
       return;
     }
     // The leader knows the version in effect only after it has applied the entries of earlier
-    // terms, unless the group is new.
+    // terms, because one of them may raise the version. A new group is the exception, because its
+    // log contains only no-ops.
     var knowsVersion = isFounding || hasAppliedEarlierTerms();
     var common = knowsVersion ? commonVersion() : 0;
     isFounding &= common == 0;

@@ -9,9 +9,10 @@ import java.util.TreeMap;
 /**
  * The state machine versions that a leader's followers have reported in their replies to {@code
  * AppendEntries}. {@link LeaderVersion} uses the reports to decide when the group can switch to a
- * new version. The leader numbers its heartbeats in <em>rounds</em>. Each report is stored with the
- * round that the reply answered, so that an outdated report is recognized after a follower has
- * restarted with another release.
+ * new version. The leader numbers its heartbeats in <em>rounds</em>, and each reply repeats the
+ * number of the round that it answers. Each report is stored with the round that the reply
+ * answered, so that an outdated report is recognized after a follower has restarted with another
+ * release.
  */
 final class ReportedVersions {
   private final FollowerTracker followers;
@@ -56,8 +57,9 @@ final class ReportedVersions {
 
   /**
    * Returns the last report of {@code follower}. Returns empty if there is no report, if the
-   * follower has been removed, or if replication to the follower has been restarted since the
-   * report.
+   * follower has been removed, or if the leader has since restarted replication to the follower,
+   * which it does when the follower may have lost its data (see {@link
+   * FollowerTracker#isOutdatedRound}).
    */
   private Optional<Report> reportOf(PeerId follower) {
     return Optional.ofNullable(reports.get(follower))

@@ -12,7 +12,8 @@ import java.util.Optional;
 /**
  * The feature that handles a peer whose state machine does not implement the version that its log
  * requires (see {@link LeaderVersion} for versions). Such a peer cannot apply the log, so this
- * feature prevents it from leading and provides the reason for the errors that clients receive.
+ * feature prevents it from leading and supplies the explanation that is included in the errors sent
+ * to clients.
  *
  * <p>If the required version is newer than the peer's state machine, the node has to be upgraded.
  * If the required version is so old that the state machine no longer implements it, the peer asks
@@ -27,8 +28,9 @@ public final class VersionMismatch implements PeerFeature {
   /**
    * True if a snapshot from the leader might let this peer continue. Becomes false when the peer
    * requests a snapshot, and true again once a committed entry raises the version to at least the
-   * oldest version that this peer implements. Without this flag, the peer would request a snapshot
-   * for each new command while the group still uses the old version.
+   * oldest version that this peer implements. While the group still uses the old version, a
+   * snapshot helps only until the next command, which this peer again cannot apply. Without this
+   * flag, the peer would therefore request a snapshot for each new command.
    */
   private boolean maySnapshotHelp = true;
 

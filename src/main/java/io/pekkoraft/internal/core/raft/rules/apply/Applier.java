@@ -198,10 +198,10 @@ public final class Applier<State> {
   }
 
   /**
-   * Returns the index of the last applied entry that raised the state machine version or switched
-   * off the rules of release 0.3.0, or 0 if this applier has applied no such entry. Until a
-   * snapshot includes that entry, a restart replays earlier entries and therefore needs the code
-   * for the previous rules.
+   * Returns the index of the last applied entry that raised the version in effect or switched off
+   * the legacy rules, or 0 if this applier has applied no such entry. Until a snapshot includes
+   * that entry, a restart replays the entries before it, so the deployed code must still implement
+   * the previous version or the legacy rules.
    */
   public LogIndex rulesChangedAt() {
     return rulesChangedAt;

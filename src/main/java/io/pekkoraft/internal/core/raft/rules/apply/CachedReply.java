@@ -22,13 +22,17 @@ import java.nio.charset.StandardCharsets;
  *   result        0:1 result                      the bytes that the codec writes
  *   failed        1:1 text:250                    the message of the handler's exception
  *   result lost   2:1 text:250                    applied, but the result cannot be serialized
- *   discarded                                     empty, because the replies were too large
+ *   discarded                                     no bytes at all
  * </pre>
+ *
+ * <p>{@code SessionTable} replaces a reply with the discarded form if the cached replies exceed
+ * their total size limit.
  *
  * <p>A text is encoded in UTF-8, and is truncated or padded with zeros to a fixed size. The text
  * itself may differ from peer to peer, for example if it contains an object's address. Its size
- * must not differ, because under the rules of release 0.3.0 the size of the cached replies decides
- * which sessions expire.
+ * must not differ: while a peer applies entries that a leader of release 0.3.0 of this library
+ * accepted, it follows the rules of that release, under which the total size of the cached replies
+ * decides which sessions expire.
  */
 final class CachedReply {
   private static final byte RESULT = 0;

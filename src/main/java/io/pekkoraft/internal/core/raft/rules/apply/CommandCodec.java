@@ -36,7 +36,8 @@ public interface CommandCodec {
   Object decode(Bytes payload);
 
   /**
-   * Deserializes the output of {@link #encodeResult}, which {@link #decode} may reject.
+   * Deserializes the output of {@link #encodeResult}. {@link #decode} may reject that output,
+   * because it does not accept a result that was written without a serializer binding.
    *
    * @throws ApplicationFailure when the bytes cannot be deserialized
    */

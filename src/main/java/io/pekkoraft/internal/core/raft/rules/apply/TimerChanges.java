@@ -43,8 +43,9 @@ public final class TimerChanges {
    * Creates an instance that serializes the commands of timers with {@code codec}.
    *
    * @param canUndo returns whether the command's change to the state can still be undone after the
-   *     handler has returned. If the change cannot be undone, the effect cannot be rejected, so the
-   *     limits are not enforced
+   *     handler has returned, which is not the case if the handler has modified the state object in
+   *     place. If the change cannot be undone, the effect cannot be rejected, so the limits are not
+   *     enforced
    */
   public TimerChanges(CommandCodec codec, BooleanSupplier canUndo) {
     this.codec = codec;
@@ -82,9 +83,10 @@ public final class TimerChanges {
         timers = timers.without(change.name());
       }
     }
-    // Skip the check if the effect only cancels timers. Commands that modified the state in place
-    // could not be rejected and may have exceeded the limits, and cancelling timers must still be
-    // possible then.
+    // Skip the check if the effect only cancels timers, so that cancelling is possible even while
+    // the pending timers exceed the limits. The timers can exceed the limits if the state is
+    // mutable, because the effect of a command that has already modified the state cannot be
+    // rejected (see canUndo).
     if (!changes.stream().allMatch(TimerChange.Cancel.class::isInstance)) {
       requireWithinLimits(timers, before);
     }
@@ -109,8 +111,11 @@ public final class TimerChanges {
   /**
    * Serializes the command of a timer. If serialization fails, the peer stops applying entries. It
    * can neither drop the timer nor reject the effect, because a peer that has the serializer would
-   * start the timer. The exception is a command that release 0.3.0 accepted: its effect is
-   * rejected, as in that release, if the failure is deterministic and the command can be undone.
+   * start the timer.
+   *
+   * <p>A different rule applies if release 0.3.0 accepted the command that starts the timer. As in
+   * that release, the effect is then rejected, provided that the failure is deterministic and the
+   * change to the state can be undone.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;

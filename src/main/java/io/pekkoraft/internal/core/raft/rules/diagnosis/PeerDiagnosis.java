@@ -209,7 +209,7 @@ public final class PeerDiagnosis {
   }
 
   /**
-   * Returns the problem of a leader that rejects writes because it cannot reach a quorum without
+   * Returns the problem to report for a leader that rejects writes because its quorum depends on
    * voters whose disks are nearly full.
    *
    * @param full the voters whose disks are nearly full

@@ -6,11 +6,13 @@ package io.pekkoraft.internal.core.raft.rules.log;
  *
  * <p>To save space, a leader adds a timestamp only to its first entry and then to the first entry
  * of each millisecond. An entry without a timestamp has the same time as the entry before it. An
- * entry that fires a timer which was set for a wall-clock instant always has a timestamp.
+ * entry that fires a state machine's timer always has a timestamp if the timer was set for a
+ * wall-clock instant.
  *
- * @param elapsedMillis the group's elapsed time in milliseconds, on which timer delays and session
- *     expiry are based. It never decreases from one entry to the next, and never advances faster
- *     than the leaders' monotonic clocks
+ * @param elapsedMillis the time that the group's successive leaders have measured with their
+ *     monotonic clocks, in milliseconds (see {@code ElapsedClock}). Timer delays and session expiry
+ *     are based on this time. It never decreases from one entry to the next, and never advances
+ *     faster than those clocks
  * @param wallMillis the leader's wall-clock time, in milliseconds since 1970. It may jump forward
  *     or backward
  */

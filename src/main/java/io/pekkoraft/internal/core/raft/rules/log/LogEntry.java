@@ -27,7 +27,8 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     /**
      * An entry without a command. A leader appends a no-op at the start of its term in order to
      * commit the entries of earlier terms (§8). A leader also appends a no-op to mark an index at
-     * which the states of the peers are compared.
+     * which the peers compute a digest of their state, which the leader compares in order to detect
+     * diverged states.
      */
     NO_OP(11),
     /** A command for the state machine. */
@@ -59,9 +60,10 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      */
     TIMER(8),
     /**
-     * Carries only a timestamp. While a timer is pending, the leader appends such entries to record
-     * the elapsed time in the log, so that a restart loses little of the time that the timer has
-     * already waited.
+     * Carries only a timestamp. The time on which timer delays are based continues from the last
+     * timestamp in the log after a restart (see {@code ElapsedClock}). While a timer is pending,
+     * the leader therefore appends such entries, so that a restart loses little of the time that
+     * the timer has already waited.
      */
     CLOCK(9),
     /**

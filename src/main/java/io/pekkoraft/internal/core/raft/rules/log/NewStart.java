@@ -61,10 +61,10 @@ public final class NewStart {
    * Returns the first index of a group that is restored from a backup. The result is derived from
    * the wall clock.
    *
-   * <p>The saved group may have been ahead of the clock at the time of the backup, because it was
-   * started on a node whose clock was fast. In that case, the restored group starts ahead of the
-   * clock by the same amount. Adding a fixed gap instead would give two restores of that backup the
-   * same first index.
+   * <p>The terms and indexes in the backup may exceed the number that the wall clock gave at the
+   * time of the backup, because the group was started on a node whose clock was fast. In that case,
+   * the same excess is added to the number for the current time. Adding a fixed gap to {@code
+   * highestSaved} instead would give two restores of that backup the same first index.
    *
    * @param highestSaved the highest term or index in the backup
    * @param savedMillis the time of the backup, in milliseconds since 1970
@@ -80,12 +80,12 @@ public final class NewStart {
    * Returns the id for a plain group (a group whose peers the application spawns itself) that may
    * replace an earlier group. The id is also the group's first index.
    *
-   * <p>All founding members (the peers with which the group is first started) must start at the
-   * same index, because two members that started with an empty log could otherwise elect a leader
-   * in term 1. This includes a founding member that learns of the group much later, through a
-   * message from any other member. The index is encoded in the id because the id is the one value
-   * that every such message carries and every member stores. Ids from this method are even, whereas
-   * the randomly chosen ids of other plain groups are odd.
+   * <p>Every founding member (a peer with which the group is first started) must know that index.
+   * Two members that did not know it would start with an empty log, and could elect a leader in
+   * term 1. A founding member may learn of the group much later, through a message from any other
+   * member. The index is encoded in the id because the id is the one value that every such message
+   * carries and every member stores. Ids from this method are even, whereas the randomly chosen ids
+   * of other plain groups are odd.
    *
    * @param highestKnown the highest term or index that the earlier group is known to have used; see
    *     {@link #after}

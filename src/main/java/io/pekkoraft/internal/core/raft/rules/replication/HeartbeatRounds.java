@@ -60,8 +60,9 @@ public final class HeartbeatRounds {
     startTimes.put(last, now);
     if (startTimes.size() > MAX_ROUNDS) {
       // Drop the start time of the second-oldest round to limit the size of the map. That round
-      // then counts as having started with the oldest round. This is safe, because an earlier start
-      // time can only shorten the leader's lease.
+      // then counts as having started with the oldest round. This is safe, because the leader's
+      // lease runs from the start of the confirmed round, so an earlier start time only makes the
+      // lease end earlier.
       startTimes.remove(startTimes.higherKey(startTimes.firstKey()));
     }
     return last;

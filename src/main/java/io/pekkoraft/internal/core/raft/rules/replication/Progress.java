@@ -52,8 +52,8 @@ public final class Progress {
   private LogIndex next;
 
   /**
-   * True if a probe is in flight. Unless the probe is large, each heartbeat clears this flag,
-   * because the probe may have been lost.
+   * True if a probe is in flight. Each heartbeat clears this flag, because the probe may have been
+   * lost, unless {@link #isProbeLarge} is set.
    */
   private boolean isProbeSent;
 
@@ -142,8 +142,9 @@ public final class Progress {
    */
   public void accepted(LogIndex matched, long answeredRound) {
     if (hasBulkInFlight() && matched.equals(LogIndex.ZERO) && next.previous().isAfter(matched)) {
-      // Ignore the reply to an out-of-band heartbeat, which bypasses the bulk data and refers to
-      // index 0. The reply contains no information about the follower's log.
+      // Ignore the reply to an out-of-band heartbeat (see hasBulkInFlight). Such a heartbeat has
+      // index 0 as its previous position, which every log contains, so the reply says nothing about
+      // the follower's log.
       return;
     }
     match = match.max(matched);
@@ -165,7 +166,8 @@ public final class Progress {
    * @param previous the index that precedes the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log
    * @param answeredRound the heartbeat round of the rejected message
-   * @return true if the caller should start a new round and send entries again
+   * @return true if the caller should start a new heartbeat round for the probe (see {@link
+   *     #probeInRound}) and send entries again
    */
   public boolean rejected(
       LogIndex previous, LogPosition hint, long answeredRound, RaftLog leaderLog) {
@@ -261,8 +263,9 @@ public final class Progress {
    * Allows the leader to send the probe again, because the previous probe may have been lost. The
    * leader calls this method for each heartbeat.
    *
-   * <p>A large probe is not repeated, because the copies would saturate a slow link. In that case,
-   * the heartbeat itself probes the same position.
+   * <p>A probe with at least {@link #BULK_BYTES} of entries is not repeated, because the copies
+   * would saturate a slow link. The heartbeat then serves as the probe: it carries the same
+   * previous position, which the follower accepts or rejects.
    */
   public void heartbeat() {
     isProbeSent = isProbeSent && isProbeLarge;

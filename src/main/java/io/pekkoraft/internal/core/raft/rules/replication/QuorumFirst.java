@@ -13,14 +13,14 @@ import java.util.TreeSet;
  * faster follower commit each entry, and the slower follower receives the entries with each
  * heartbeat.
  *
- * <p>If a peer of the fastest quorum stalls, or even the leader's own disk, a deferred follower
- * overtakes that peer after the next heartbeat. The follower then takes part in the commit and is
- * therefore no longer deferred. This optimization only delays messages, so Raft's safety does not
- * depend on it.
+ * <p>If a follower that is not deferred stalls, or the leader's own disk stalls, a deferred
+ * follower overtakes the stalled peer after the next heartbeat. The follower then takes part in the
+ * commit and is therefore no longer deferred. This optimization only delays messages, so Raft's
+ * safety does not depend on it.
  */
 public final class QuorumFirst {
   /**
-   * The minimum number of entries between two regular heartbeats at which the leader counts as
+   * The minimum number of entries that the leader must append in one heartbeat interval to count as
    * busy. With fewer entries, deferring a follower would not save any disk write.
    */
   private static final int BUSY_ENTRIES = 2;

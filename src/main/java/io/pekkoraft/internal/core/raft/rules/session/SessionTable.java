@@ -83,9 +83,10 @@ public final class SessionTable {
   }
 
   /**
-   * Sets whether the rules of release 0.3.0 of this library apply, which is necessary to replay
-   * entries that this release accepted. Under those rules, sessions expire as soon as the cached
-   * replies exceed the size limit, and the contents of the replies are not discarded first.
+   * Sets whether the rules of release 0.3.0 of this library apply. They apply to the log entries
+   * that a leader of release 0.3.0 accepted, so that a replay gives their original outcome. Under
+   * those rules, sessions expire as soon as the cached replies exceed the size limit, and the
+   * contents of the replies are not discarded first.
    */
   public void setLegacyRules(boolean inEffect) {
     hasLegacyRules = inEffect;

@@ -140,9 +140,11 @@ public final class SnapshotSender {
   }
 
   /**
-   * Handles the follower's reply to a chunk or a probe. A progress report from an earlier round is
-   * ignored, unless the leader is waiting for the reply to a probe. The decisions {@code
-   * INSTALLED}, {@code BEHIND} and {@code COPYING} take effect regardless of the round.
+   * Handles the follower's reply to a chunk or a probe. A reply that only reports progress is
+   * ignored if it belongs to an earlier {@link #round}, unless the leader is waiting for the reply
+   * to a probe. A reply that the snapshot is installed ({@link Decision#INSTALLED}) or cannot be
+   * installed yet ({@link Decision#BEHIND}, {@link Decision#COPYING}) takes effect regardless of
+   * the round.
    */
   public void onAck(SnapshotAck ack) {
     if (!ack.transfer().equals(transfer) || isInstalled()) {
@@ -175,9 +177,9 @@ public final class SnapshotSender {
       // was sent after the missing chunk causes the same GAP reply.
       round++;
     }
-    // If neither branch applies, the follower has lost content that it had reported as written. The
-    // leader then waits for the timeout before it probes again, so that a faulty disk on the
-    // follower does not cause a tight loop.
+    // A GAP reply with an offset below `written` is ignored. It means that the follower has lost
+    // content that it had reported as written. The leader then waits for the timeout before it
+    // probes again, so that a faulty disk on the follower does not cause a tight loop.
   }
 
   private void continueFrom(SnapshotAck ack) {
