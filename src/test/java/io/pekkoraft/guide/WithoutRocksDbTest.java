@@ -161,6 +161,7 @@ class WithoutRocksDbTest {
               pekko-raft.data-dir = "%s"
               pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
               pekko.cluster.seed-nodes = [%s]
+              pekko.logger-startup-timeout = 60s
               """
                   .formatted(
                       include,
