@@ -18,8 +18,9 @@ import java.util.Optional;
  *     feed
  * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request that the query would send after a write to its feed. The writer executes
- *     this request up to the last offset in its reply. The value is empty if the query is unlikely
- *     to use the resulting page, for example because it is still catching up
+ *     this request when it answers the watch. The reply to the watch reports the group's last
+ *     offset, and the resulting page includes no entries above that offset. The value is empty if
+ *     the query is unlikely to use the resulting page, for example because it is still catching up
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {

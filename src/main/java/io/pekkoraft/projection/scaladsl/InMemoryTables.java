@@ -32,8 +32,10 @@ public final class InMemoryTables<R> {
 
   /**
    * Passes an envelope to a handler, and blocks until the handler's changes are committed to these
-   * tables. As in a real projection, the handler is usually called more than once for the envelope.
-   * If the handler throws an exception or its changes cannot be stored, this method rethrows the
+   * tables. As in a real projection, the handler is usually called more than once for the envelope,
+   * because it first runs to discover which rows it reads, and runs again when they have been
+   * loaded. Only the changes of the last call are committed, so the envelope takes effect once. If
+   * the handler throws an exception or its changes cannot be stored, this method rethrows the
    * exception, and the tables are unchanged.
    */
   public <E> void process(ViewHandler<E, R> handler, E envelope) {

@@ -8,7 +8,9 @@ import org.apache.pekko.cluster.sharding.typed.ShardedDaemonProcessSettings;
  * Runs a projection as several instances that each read a range of Pekko's 1024 slices, and
  * distributes the instances over the cluster. This class is the Scala API for {@link
  * io.pekkoraft.projection.javadsl.ShardedProjection}. Pass the factory as {@code (id, minSlice,
- * maxSlice) => projection}.
+ * maxSlice) => projection}. The {@code id} is the {@code ProjectionId} that the projection must
+ * use. It consists of the name that is passed to {@code init} and, as its key, the instance's range
+ * of slices, such as {@code 0-255}. The range includes {@code maxSlice}.
  */
 public final class ShardedProjection {
   private ShardedProjection() {}

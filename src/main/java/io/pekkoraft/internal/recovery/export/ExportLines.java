@@ -34,8 +34,10 @@ import java.util.stream.Stream;
  * into the lines of one export, on behalf of {@link Exporter}. The header comes first, followed by
  * the selected entities with their events, snapshots and durable states. A full export continues
  * with the projections, the deletion markers (which let a projection detect that it has missed
- * deleted events) and the offsets from which no query may resume, for example because a restore has
- * discarded their writes. The last line has the line count.
+ * deleted events) and the single offsets from which a query has already been rejected. The ranges
+ * of offsets from which no query may resume, for example because a restore has discarded their
+ * writes, are in the header of a full export ({@code gaps}). The last line has the number of lines
+ * between the header and itself.
  */
 final class ExportLines {
   private final Selection selection;

@@ -27,8 +27,9 @@ import java.util.function.Consumer;
  *   time     := twice the milliseconds since 1970, plus 1 if the time is trusted (8 bytes)
  * </pre>
  *
- * <p>A time is trusted if a majority of the nodes has confirmed it and their clocks have not just
- * jumped.
+ * <p>A time is trusted if the wall clocks of a majority of the nodes that store data agree with it,
+ * within a tolerance, and have not recently jumped (see {@link ClockReading}). A restore to a point
+ * in time relies only on trusted times to find the write at which it stops.
  */
 public record Mutations(Bytes bytes) {
   /** The number of bytes that a serialized mutation uses in addition to its key and value. */
@@ -40,9 +41,12 @@ public record Mutations(Bytes bytes) {
   private static final int WRITE_MARKER = -2;
 
   /**
-   * Marks the end of one write within a batch and records the write's offsets (its positions in the
-   * order of all writes to the event store), so that a restore can stop between two writes of the
-   * same batch. A write marker changes no data.
+   * Marks the end of one write within a batch and records the write's offsets, so that a restore
+   * can stop between two writes of the same batch. A write marker changes no data.
+   *
+   * <p>An offset is a position in the order of all writes to the event store. Each write has at
+   * least one offset, and a write of several events has one for each event. Individual puts and
+   * deletes have no offsets.
    *
    * @param first the first offset of the write
    * @param last the last offset of the write

@@ -49,9 +49,11 @@ public final class PlacementGroup {
 
   /**
    * Stores the given table if it has the id of the stored table and its version directly follows
-   * the stored version. Otherwise nothing changes.
+   * the stored version, or if no table is stored yet and the given table has version 1. Otherwise
+   * nothing changes.
    *
-   * @return the table that the group has afterwards
+   * @return the table that the group has afterwards, or {@code next} if the group still has no
+   *     table
    */
   public CompletionStage<PlacementTable> store(PlacementTable next) {
     return group.propose(new Replace(next));

@@ -217,8 +217,15 @@ public final class GroupFormation {
    * is moving to another node may never answer. The move is a membership change, so it can complete
    * only after the group exists. After {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer
    * therefore stops waiting for such a member, provided that the remaining founding members are a
-   * quorum. The members that are no longer awaited are still voters in the initial configuration,
-   * so two groups with the same founding members cannot both have a quorum.
+   * quorum.
+   *
+   * <p>The members that are no longer awaited are still voters in the initial configuration. Any
+   * two quorums of the founding members therefore share a member, and that member belongs to only
+   * one group, so two groups with these voters cannot both have a quorum.
+   *
+   * <p>This does not protect the entries of an earlier group. If all awaited members and this peer
+   * have lost their disks, a member that is no longer awaited may hold the only copy of
+   * acknowledged entries, and the new group starts without them.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
