@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import java.util.Optional;
@@ -21,7 +22,8 @@ public final class WaitRequests {
    * consists of the projection's offsets and rows since it was created or since a rebuild
    * (processing all events again from the beginning) started.
    */
-  public record InstanceOffset(long buildNumber, String instance, long offset) {}
+  public record InstanceOffset(
+      @JsonProperty("generation") long buildNumber, String instance, long offset) {}
 
   /**
    * The reason why a reader has to wait for a view.

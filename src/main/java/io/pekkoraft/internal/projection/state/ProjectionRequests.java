@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.state;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
@@ -103,7 +104,7 @@ public final class ProjectionRequests {
    */
   public record Register(
       String name,
-      long buildNumber,
+      @JsonProperty("generation") long buildNumber,
       String key,
       Optional<List<String>> indexes,
       List<Feed> sources,
@@ -149,7 +150,8 @@ public final class ProjectionRequests {
    * its own slices by showing that it is still alive. The request does nothing if the build has
    * been discarded.
    */
-  public record ClaimSlices(String name, long buildNumber, String key) implements Write<Done> {
+  public record ClaimSlices(String name, @JsonProperty("generation") long buildNumber, String key)
+      implements Write<Done> {
     @Override
     public long inBuild() {
       return buildNumber;
@@ -170,7 +172,8 @@ public final class ProjectionRequests {
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs
    */
-  public record RetireInstance(String name, long buildNumber, String key, long basedOn)
+  public record RetireInstance(
+      String name, @JsonProperty("generation") long buildNumber, String key, long basedOn)
       implements Write<Boolean> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -198,7 +201,7 @@ public final class ProjectionRequests {
    */
   public record Commit(
       String name,
-      long buildNumber,
+      @JsonProperty("generation") long buildNumber,
       List<StoredOffset> offsets,
       Optional<Transaction> transaction,
       List<SkipRecord> skips)
@@ -422,7 +425,11 @@ public final class ProjectionRequests {
    * @param next the key at which the backfill continues, or empty after the last row
    */
   public record Backfill(
-      String name, long buildNumber, long basedOn, List<IndexedRow> rows, Optional<Bytes> next)
+      String name,
+      @JsonProperty("generation") long buildNumber,
+      long basedOn,
+      List<IndexedRow> rows,
+      Optional<Bytes> next)
       implements Write<Boolean> {
 
     @Override
@@ -484,7 +491,8 @@ public final class ProjectionRequests {
    *     further events after a thaw, so the caller's earlier check no longer proves that the
    *     rebuild has caught up
    */
-  public record ChangeRebuild(String name, long buildNumber, Step step, int thaws)
+  public record ChangeRebuild(
+      String name, @JsonProperty("generation") long buildNumber, Step step, int thaws)
       implements Write<Header> {
 
     public ChangeRebuild(String name, long buildNumber, Step step) {
@@ -541,7 +549,8 @@ public final class ProjectionRequests {
    * @param drops true to drop the projection, false to replace the build with an empty build in
    *     which the projection processes all events again
    */
-  public record Clear(String name, long buildNumber, boolean drops) implements Write<Done> {
+  public record Clear(String name, @JsonProperty("generation") long buildNumber, boolean drops)
+      implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.clear(this);
@@ -593,7 +602,8 @@ public final class ProjectionRequests {
    * Allows an instance to skip the envelope at the given offset if the instance fails on that
    * envelope again. The result is false if the build has been discarded.
    */
-  public record OrderSkip(String name, long inBuild, String instance, String offset)
+  public record OrderSkip(
+      String name, @JsonProperty("inGeneration") long inBuild, String instance, String offset)
       implements Write<Boolean> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -605,7 +615,8 @@ public final class ProjectionRequests {
    * Reads the stored list of the envelopes that a build has skipped, in no particular order. The
    * result is empty if the build has been discarded.
    */
-  public record ReadSkips(String name, long inBuild) implements Read<List<SkipRecord>>, Load {
+  public record ReadSkips(String name, @JsonProperty("inGeneration") long inBuild)
+      implements Read<List<SkipRecord>>, Load {
     @Override
     public List<SkipRecord> answerBy(ProjectionRequestHandler.OfRead handler) {
       return handler.readSkips(this);
@@ -680,7 +691,8 @@ public final class ProjectionRequests {
    * @param isAccepted true if the application or an operator accepts that the events removed so far
    *     are missing, false to mark the build as having missed events
    */
-  public record RecordGap(String name, long buildNumber, boolean isAccepted)
+  public record RecordGap(
+      String name, @JsonProperty("generation") long buildNumber, boolean isAccepted)
       implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -697,7 +709,11 @@ public final class ProjectionRequests {
    *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request also does nothing
    *     if that value has changed
    */
-  public record FixStart(String name, long inBuild, ProjectionGap.Start start, long basedOn)
+  public record FixStart(
+      String name,
+      @JsonProperty("inGeneration") long inBuild,
+      ProjectionGap.Start start,
+      long basedOn)
       implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -710,7 +726,8 @@ public final class ProjectionRequests {
    * fail instead of returning partial results. The request does nothing if that instance, or
    * another instance that reads the same events, has meanwhile registered its sources.
    */
-  public record RecordRejection(String name, long inBuild, ProjectionGap.Rejection rejection)
+  public record RecordRejection(
+      String name, @JsonProperty("inGeneration") long inBuild, ProjectionGap.Rejection rejection)
       implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -723,7 +740,8 @@ public final class ProjectionRequests {
    * that consent into an accepted gap. The build number has the same meaning as in {@link
    * RecordGap}.
    */
-  public record ChangeConsent(String name, long buildNumber, Step step) implements Write<Done> {
+  public record ChangeConsent(String name, @JsonProperty("generation") long buildNumber, Step step)
+      implements Write<Done> {
     public enum Step {
       /**
        * Records the consent. This step is used when an operator forces a rebuild and no gap is
@@ -750,7 +768,8 @@ public final class ProjectionRequests {
    *
    * @param keys the stored keys of the rows. The list must not be empty
    */
-  public record ReadRows(String name, long inBuild, List<String> keys) implements Read<RowPage> {
+  public record ReadRows(String name, @JsonProperty("inGeneration") long inBuild, List<String> keys)
+      implements Read<RowPage> {
 
     public ReadRows(String name, List<String> keys) {
       this(name, SERVED, keys);
@@ -817,7 +836,7 @@ public final class ProjectionRequests {
    * a page for at least the first scan. The request fails with a {@link SequenceConflict} if a scan
    * uses an index that is not complete.
    */
-  public record ScanRows(String name, long inBuild, List<Scan> scans)
+  public record ScanRows(String name, @JsonProperty("inGeneration") long inBuild, List<Scan> scans)
       implements Read<List<RowPage>>, Load {
     @Override
     public List<RowPage> answerBy(ProjectionRequestHandler.OfRead handler) {
@@ -876,7 +895,8 @@ public final class ProjectionRequests {
    * starting instance uses the sample to check that its index functions still compute the same
    * keys.
    */
-  public record SampleRows(String name, long inBuild, String table, boolean isFromEnd)
+  public record SampleRows(
+      String name, @JsonProperty("inGeneration") long inBuild, String table, boolean isFromEnd)
       implements Read<RowSample>, Load {
     @Override
     public RowSample answerBy(ProjectionRequestHandler.OfRead handler) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.state;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.Payload;
@@ -71,7 +72,11 @@ public record ProjectionState(
    *     does not change the number, so the query can continue across that switch
    */
   public record Header(
-      long buildNumber, Origin origin, Pause pause, long clearedIn, Rebuild rebuild) {
+      @JsonProperty("generation") long buildNumber,
+      Origin origin,
+      Pause pause,
+      long clearedIn,
+      Rebuild rebuild) {
     public static final Header NONE = new Header(0, Origin.NONE, Pause.NEVER);
 
     /** Creates the header of a build that is served from its start, while it is still empty. */
@@ -152,7 +157,7 @@ public record ProjectionState(
    *     {@link Phase#FILLING}, because it did not catch up in time. A request to switch includes
    *     this number, so that the store can ignore a delayed request from an abandoned attempt
    */
-  public record Rebuild(long buildNumber, Phase phase, int thaws) {
+  public record Rebuild(@JsonProperty("generation") long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
 
     /** The phase of a rebuild. The ordinals are part of the on-disk format. */

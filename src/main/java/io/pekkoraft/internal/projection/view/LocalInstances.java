@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.time.Instant;
 import java.util.List;
@@ -48,7 +49,7 @@ public final class LocalInstances implements Extension {
   public record Report(
       String name,
       String key,
-      long buildNumber,
+      @JsonProperty("generation") long buildNumber,
       boolean hasEnded,
       int failuresInARow,
       Optional<Failure> lastFailure,
