@@ -32,7 +32,7 @@ class DocumentsTest {
       Pattern.compile("^(pekko(?:-raft)?\\.[a-z0-9.-]*[a-z0-9])(?: *=.*)?$");
   private static final Pattern METER = Pattern.compile("^pekko\\.raft\\.[a-z.]+$");
   private static final Pattern FILE =
-      Pattern.compile("\\b(?:tools|ops|docs)/[A-Za-z0-9_./-]*[A-Za-z0-9]");
+      Pattern.compile("(?<![\\w/.-])(?:tools|ops|docs)/[A-Za-z0-9_./-]*[A-Za-z0-9]");
 
   private static Stream<String> matches(Pattern pattern, String text) {
     return pattern.matcher(text).results().map(MatchResult::group);
@@ -45,14 +45,19 @@ class DocumentsTest {
   @Test
   @DisplayName("every setting that a page for users names exists")
   void settings() throws IOException {
-    var config = ConfigFactory.load();
+    var config =
+        ConfigFactory.load()
+            .withFallback(ConfigFactory.parseResources("pekko-raft.conf"))
+            .resolve();
+    var unknown = new ArrayList<String>();
     for (var page : UserPages.all()) {
-      assertThat(codeSpans(page))
-          .filteredOn(name -> !METER.matcher(name).matches())
-          .flatMap(name -> SETTING.matcher(name).results().map(found -> found.group(1)).toList())
-          .describedAs(page.toString())
-          .allSatisfy(name -> assertThat(config.hasPath(name)).describedAs(name).isTrue());
+      codeSpans(page)
+          .filter(name -> !METER.matcher(name).matches())
+          .flatMap(name -> SETTING.matcher(name).results().map(found -> found.group(1)))
+          .filter(name -> !config.hasPath(name))
+          .forEach(name -> unknown.add(page + ": " + name));
     }
+    assertThat(unknown).isEmpty();
   }
 
   @Test
