@@ -11,6 +11,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,7 @@ class ShopTest {
   private int port;
 
   private void start(String settings) throws Exception {
+    var arteryPort = freePorts();
     var overrides =
         """
         NODE = 1
@@ -39,7 +42,7 @@ class ShopTest {
           coordinated-shutdown.exit-jvm = off
         }
         """
-            .formatted(data, freePort(), freePort());
+            .formatted(data, arteryPort, arteryPort + 1);
     var config =
         ConfigFactory.parseString(overrides + settings)
             .withFallback(ConfigFactory.defaultApplication());
@@ -96,9 +99,24 @@ class ShopTest {
     return response.statusCode() + " " + response.body().strip();
   }
 
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
+  /**
+   * Returns a free port for Artery. The next port is free for Pekko Management, and the port 50
+   * above it for Pekko Raft's own connections. All three are below the range from which the
+   * operating system assigns ports, so no other socket receives one before the node has bound it.
+   */
+  private static int freePorts() {
+    return IntStream.generate(() -> ThreadLocalRandom.current().nextInt(31_000, 32_000))
+        .limit(100)
+        .filter(port -> isFree(port) && isFree(port + 1) && isFree(port + 50))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static boolean isFree(int port) {
+    try (var socket = new ServerSocket(port)) {
+      return socket.isBound();
+    } catch (IOException inUse) {
+      return false;
     }
   }
 }
