@@ -31,7 +31,7 @@ final class RequestExamples {
               if (cause == null) {
                 return "The sum is " + sum;
               } else if (cause instanceof RaftException.OutcomeUnknown) {
-                return "Read the sum before you try again";
+                return "The addition may or may not take effect; do not repeat it";
               } else if (cause instanceof RaftException.NotLeader
                   || cause instanceof RaftException.Overloaded) {
                 return "Nothing happened; try again later";
