@@ -239,7 +239,7 @@ public sealed interface RaftEvent {
     public String description() {
       return founders.isEmpty()
           ? "was added to the group with id " + groupId
-          : "belongs to the group with id " + groupId + ", founded by " + founders;
+          : "belongs to the group with id " + groupId + ", bootstrapped by " + founders;
     }
   }
 

@@ -217,7 +217,7 @@ class GroupDeletionTest {
 
     start();
 
-    assertThatThrownBy(() -> spawn("g", Set.of(P1))).hasMessageContaining("is not founded");
+    assertThatThrownBy(() -> spawn("g", Set.of(P1))).hasMessageContaining("is not bootstrapped");
   }
 
   @Test

@@ -30,7 +30,7 @@ final class CtlCommand extends HttpCommand {
               StatusCommands.Watch.class,
               StatusCommands.Explain.class),
           new CommandGroup(
-              "Change the placement of the event store",
+              "Change the placement of replicas",
               PlacementCommands.Placement.class,
               PlacementCommands.Drain.class,
               PlacementCommands.Undrain.class,

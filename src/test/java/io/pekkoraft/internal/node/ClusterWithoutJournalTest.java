@@ -313,7 +313,7 @@ class ClusterWithoutJournalTest {
 
     nodes.include(WITH_JOURNAL);
     assertThatThrownBy(() -> nodes.start("n1"))
-        .hasMessageContainingAll("founded without the journal", "backup restore --groups 1");
+        .hasMessageContainingAll("bootstrapped without the journal", "backup restore --groups 1");
     assertThat(contentOf("n1")).isEqualTo(before);
 
     Shell.run("backup", "restore", "--groups", "1", path("backup"), path("r1")).exits(0);
@@ -372,7 +372,8 @@ class ClusterWithoutJournalTest {
     var before = contentOf("n1");
 
     nodes.include(WITHOUT_JOURNAL);
-    assertThatThrownBy(() -> nodes.start("n1")).hasMessageContaining("founded with the journal");
+    assertThatThrownBy(() -> nodes.start("n1"))
+        .hasMessageContaining("bootstrapped with the journal");
     assertThat(contentOf("n1")).isEqualTo(before);
 
     var target = RestoreTarget.of(List.of(directory.resolve("r1")));
@@ -380,7 +381,8 @@ class ClusterWithoutJournalTest {
         .hasMessageContaining("would lose its data");
     assertThat(directory.resolve("r1")).doesNotExist();
     Backups.restore(backup, target);
-    assertThatThrownBy(() -> nodes.start("r1")).hasMessageContaining("founded with the journal");
+    assertThatThrownBy(() -> nodes.start("r1"))
+        .hasMessageContaining("bootstrapped with the journal");
 
     nodes.include(WITH_JOURNAL);
     startAlone("n1");
@@ -390,8 +392,8 @@ class ClusterWithoutJournalTest {
 
   @ParameterizedTest
   @CsvSource({
-    "pekko-raft-cluster, pekko-raft, founded without the journal",
-    "pekko-raft, pekko-raft-cluster, founded with the journal"
+    "pekko-raft-cluster, pekko-raft, bootstrapped without the journal",
+    "pekko-raft, pekko-raft-cluster, bootstrapped with the journal"
   })
   @DisplayName("a new node with the other include shuts down before it gets a replica")
   void disagreeingNode(String ofCluster, String ofNewNode, String reason) throws Exception {

@@ -191,19 +191,15 @@ public final class PlacementOperations {
         PlacementTable.peerOn(number).value(),
         stateOf(dataDir, groups, leaderCounts),
         Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
-        eventGroups(groups).size(),
+        withoutPlacementGroup(groups).size(),
         leaderCounts.getOrDefault(dataDir.id(), 0),
         PlacementRules.whyNoReplica(table, number, present));
   }
 
-  /**
-   * Returns the given groups without the placement group, {@link PlacementTable#GROUP}. Machine
-   * groups stay in the result.
-   */
-  private static SortedSet<String> eventGroups(SortedSet<String> groups) {
-    var eventGroups = new TreeSet<>(groups);
-    eventGroups.remove(PlacementTable.GROUP);
-    return eventGroups;
+  private static SortedSet<String> withoutPlacementGroup(SortedSet<String> groups) {
+    var others = new TreeSet<>(groups);
+    others.remove(PlacementTable.GROUP);
+    return others;
   }
 
   private static State stateOf(

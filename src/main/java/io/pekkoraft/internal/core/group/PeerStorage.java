@@ -159,7 +159,7 @@ public final class PeerStorage {
       throw new IllegalStateException(
           "Group "
               + group
-              + " is not founded, because the journal has lost acknowledged writes, which may"
+              + " is not bootstrapped, because the journal has lost acknowledged writes, which may"
               + " include the whole group. Restore a backup. To start with an empty group, stop"
               + " the node and run `pekko-raft recover --data DIR --actors`.");
     }

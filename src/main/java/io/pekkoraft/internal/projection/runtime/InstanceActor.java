@@ -110,7 +110,7 @@ final class InstanceActor<O, E> {
   private final StoreProjection<O, E> projection;
   private final ProjectionId id;
   private final StoredProjection stored;
-  private final BuildSelector lane;
+  private final BuildSelector selector;
   private final RestartSettings restarts;
   private final LocalInstances.Listing listing;
   private final CompletableFuture<Done> stopped;
@@ -142,7 +142,7 @@ final class InstanceActor<O, E> {
       ActorSystem<?> system,
       StoreProjection<O, E> projection,
       StoredProjection stored,
-      BuildSelector lane) {
+      BuildSelector selector) {
     // Read the settings here, so that invalid settings fail the caller.
     var restarts = projection.options.restarts(system);
     var listing = LocalInstances.get(system).newListing();
@@ -157,7 +157,7 @@ final class InstanceActor<O, E> {
                                 timers,
                                 projection,
                                 stored,
-                                lane,
+                                selector,
                                 restarts,
                                 listing,
                                 stopped)
@@ -178,7 +178,7 @@ final class InstanceActor<O, E> {
       TimerScheduler<Message> timers,
       StoreProjection<O, E> projection,
       StoredProjection stored,
-      BuildSelector lane,
+      BuildSelector selector,
       RestartSettings restarts,
       LocalInstances.Listing listing,
       CompletableFuture<Done> stopped) {
@@ -188,7 +188,7 @@ final class InstanceActor<O, E> {
     this.projection = projection;
     this.id = projection.projectionId();
     this.stored = stored;
-    this.lane = lane;
+    this.selector = selector;
     this.restarts = restarts;
     this.listing = listing;
     this.stopped = stopped;
@@ -206,7 +206,7 @@ final class InstanceActor<O, E> {
   private Behavior<Message> starting() {
     timers.cancel(Simple.BACKOFF_ELAPSED);
     context.pipeToSelf(
-        stored.state(Optional.of(id.key())).thenApply(lane::select),
+        stored.state(Optional.of(id.key())).thenApply(selector::select),
         (state, failure) ->
             failure == null
                 ? new StateRead(state)
@@ -220,7 +220,7 @@ final class InstanceActor<O, E> {
   private Behavior<Message> beginIn(ProjectionState state) {
     remember(state);
     progress.runBegins(state);
-    var reason = InstanceDirectives.reasonToWait(first, state, id.key(), lane);
+    var reason = InstanceDirectives.reasonToWait(first, state, id.key(), selector);
     if (reason.isPresent()) {
       return waiting(reason.get());
     }
@@ -432,16 +432,16 @@ final class InstanceActor<O, E> {
     context.pipeToSelf(
         stored
             .read(new ReadProjection(id.name(), key, /* mayBeStale= */ true))
-            .thenApply(lane::select)
+            .thenApply(selector::select)
             .thenCompose(
                 state ->
                     lacksWrites.test(state)
-                        ? stored.state(key).thenApply(lane::select)
+                        ? stored.state(key).thenApply(selector::select)
                         : CompletableFuture.completedStage(state))
             .thenCompose(
                 state ->
-                    lane.follows(state)
-                        ? stored.claimSlices(state, id.key()).thenApply(lane::select)
+                    selector.follows(state)
+                        ? stored.claimSlices(state, id.key()).thenApply(selector::select)
                         : CompletableFuture.completedStage(state)),
         (state, failure) ->
             failure == null ? new Polled(state, lacksWrites.test(state)) : Simple.POLL_FAILED);
@@ -462,7 +462,7 @@ final class InstanceActor<O, E> {
   }
 
   private boolean hasReasonToWait(Polled polled) {
-    return InstanceDirectives.reasonToWait(first, polled.state(), id.key(), lane).isPresent();
+    return InstanceDirectives.reasonToWait(first, polled.state(), id.key(), selector).isPresent();
   }
 
   private Behavior<Message> startIfOrdered(Polled polled) {

@@ -77,10 +77,10 @@ final class InstanceDirectives {
    *     in that state, the instance is meant to create it again and does not wait
    */
   static Optional<Wait> reasonToWait(
-      ProjectionState first, ProjectionState now, String key, BuildSelector lane) {
+      ProjectionState first, ProjectionState now, String key, BuildSelector selector) {
     if (!now.header().exists() && buildNumberOf(now) > buildNumberOf(first)) {
       return Optional.of(Wait.DROPPED);
-    } else if (!lane.follows(now)) {
+    } else if (!selector.follows(now)) {
       return Optional.of(Wait.OTHER_LANE);
     } else if (now.header().isFrozen()) {
       return Optional.of(Wait.FROZEN);

@@ -62,7 +62,7 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
     this.executor = RaftDispatchers.clients(system);
     this.actors =
         BuildSelector.of(projection.processing).stream()
-            .map(lane -> InstanceActor.spawn(system, projection, stored, lane))
+            .map(selector -> InstanceActor.spawn(system, projection, stored, selector))
             .toList();
   }
 

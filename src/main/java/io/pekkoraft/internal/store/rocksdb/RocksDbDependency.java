@@ -42,9 +42,10 @@ public final class RocksDbDependency {
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(
           "The journal of Pekko Raft needs RocksDB, which is not on the class path. If you need"
-              + " only state machines and locks on a Pekko Cluster, or your cluster was founded"
-              + " without the journal, write include classpath(\"pekko-raft-cluster\") instead of"
-              + " \"pekko-raft\". Otherwise add RocksDB to the dependencies of the application:\n"
+              + " only state machines and locks on a Pekko Cluster, or your cluster was"
+              + " bootstrapped without the journal, write include classpath(\"pekko-raft-cluster\")"
+              + " instead of \"pekko-raft\". Otherwise add RocksDB to the dependencies of the"
+              + " application:\n"
               + LINES_TO_ADD,
           e);
     }

@@ -282,10 +282,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *     are omitted
    */
   public static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
-    var eventGroupLeaders = new HashMap<>(leaders);
-    eventGroupLeaders.remove(PlacementTable.GROUP);
+    var movableLeaders = new HashMap<>(leaders);
+    movableLeaders.remove(PlacementTable.GROUP);
 
-    return new LeaderPlanner(table, table.dataDirs().keySet(), eventGroupLeaders)
+    return new LeaderPlanner(table, table.dataDirs().keySet(), movableLeaders)
         .next(1, Set.of())
         .isEmpty();
   }

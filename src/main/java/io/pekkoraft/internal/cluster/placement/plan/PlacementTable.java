@@ -268,15 +268,15 @@ public record PlacementTable(
   public Optional<String> groupMismatch(int configured) {
     if (configured == 0 && eventGroupCount > 0) {
       return Optional.of(
-          "This node includes only \"pekko-raft-cluster\", but its cluster was founded with the"
-              + " journal, and this node could not serve the journal's data. That data is"
+          "This node includes only \"pekko-raft-cluster\", but its cluster was bootstrapped with"
+              + " the journal, and this node could not serve the journal's data. That data is"
               + " unchanged. Write include classpath(\"pekko-raft\") in the configuration of this"
               + " node.");
     }
     if (configured > 0 && eventGroupCount == 0) {
       return Optional.of(
-          "This node includes the journal, but its cluster was founded without the journal. The"
-              + " cluster's data is unchanged. Write include classpath(\"pekko-raft-cluster\")"
+          "This node includes the journal, but its cluster was bootstrapped without the journal."
+              + " The cluster's data is unchanged. Write include classpath(\"pekko-raft-cluster\")"
               + " instead of \"pekko-raft\" in the configuration of this node. To add the journal,"
               + " make a backup, and create a new cluster with `pekko-raft backup restore --groups "
               + configured

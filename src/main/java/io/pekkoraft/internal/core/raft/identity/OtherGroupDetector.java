@@ -213,7 +213,7 @@ public final class OtherGroupDetector {
   private String describeOwnGroup() {
     return "belongs to group "
         + state.groupId()
-        + ", which was founded by "
+        + ", which was bootstrapped by "
         + state.identity().initialConfiguration().voters();
   }
 

@@ -31,12 +31,12 @@ final class ChannelWriter extends ChannelInboundHandlerAdapter {
     return channel;
   }
 
-  boolean admit(MessageStream lane, boolean isUrgent) {
-    return queue.admit(lane, isUrgent);
+  boolean admit(MessageStream stream, boolean isUrgent) {
+    return queue.admit(stream, isUrgent);
   }
 
-  void send(MessageStream lane, boolean isUrgent, ByteBuf frame) {
-    queue.add(lane, isUrgent, frame);
+  void send(MessageStream stream, boolean isUrgent, ByteBuf frame) {
+    queue.add(stream, isUrgent, frame);
     scheduleFlush();
   }
 

@@ -56,20 +56,20 @@ final class OutboundConnection {
 
   /**
    * Returns true if there is a connection and its queue has room for a message of the given stream.
-   * A stream ({@code lane}) is a sequence of messages that keep their order within the connection,
-   * such as the log replication of one Raft group. If there is no connection, this method returns
-   * false, and starts a connection attempt unless the backoff prevents that.
+   * A stream is a sequence of messages that keep their order within the connection, such as the log
+   * replication of one Raft group. If there is no connection, this method returns false, and starts
+   * a connection attempt unless the backoff prevents that.
    *
    * @param isUrgent whether the message should be sent ahead of other streams; see {@link
    *     SendQueue}
    */
-  boolean isReady(MessageStream lane, boolean isUrgent) {
+  boolean isReady(MessageStream stream, boolean isUrgent) {
     var current = writer;
     if (current == null) {
       connect();
       return false;
     }
-    return current.admit(lane, isUrgent);
+    return current.admit(stream, isUrgent);
   }
 
   boolean isConnected() {
@@ -81,13 +81,13 @@ final class OutboundConnection {
    * {@link #isReady} has returned true. If the connection has closed in the meantime, the frame is
    * dropped.
    */
-  void send(MessageStream lane, boolean isUrgent, ByteBuf frame) {
+  void send(MessageStream stream, boolean isUrgent, ByteBuf frame) {
     lastSentAt = nanoTime.getAsLong();
     var current = writer;
     if (current == null) {
       frame.release();
     } else {
-      current.send(lane, isUrgent, frame);
+      current.send(stream, isUrgent, frame);
     }
   }
 

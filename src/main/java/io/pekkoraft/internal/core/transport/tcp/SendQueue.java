@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * they are sent. All Raft groups share the connection, so with a plain FIFO queue, a large snapshot
  * of one group could delay the heartbeats of other groups long enough to cause elections.
  *
- * <p>Each frame belongs to a {@link MessageStream} (named {@code lane} in the code), and the frames
- * of a stream keep their order. The scheduling rules are:
+ * <p>Each frame belongs to a {@link MessageStream}, and the frames of a stream keep their order.
+ * The scheduling rules are:
  *
  * <ul>
  *   <li>Urgent frames, such as heartbeats and votes, are sent first, unless earlier frames of their
@@ -50,7 +50,7 @@ final class SendQueue {
   private boolean isClosed;
 
   private static final class Backlog {
-    private final MessageStream lane;
+    private final MessageStream stream;
     private final Deque<ByteBuf> frames = new ArrayDeque<>();
     private long bytes;
 
@@ -61,8 +61,8 @@ final class SendQueue {
      */
     private boolean hasGap;
 
-    private Backlog(MessageStream lane) {
-      this.lane = lane;
+    private Backlog(MessageStream stream) {
+      this.stream = stream;
     }
   }
 
@@ -73,8 +73,8 @@ final class SendQueue {
    * stream are waiting, the following non-urgent frames are therefore also rejected until the
    * waiting frames have been sent.
    */
-  synchronized boolean admit(MessageStream lane, boolean isUrgent) {
-    var backlog = backlogs.get(lane);
+  synchronized boolean admit(MessageStream stream, boolean isUrgent) {
+    var backlog = backlogs.get(stream);
     if (isUrgent && backlog == null) {
       return urgent.bytes < MAX_URGENT_BYTES;
     }
@@ -83,7 +83,7 @@ final class SendQueue {
     }
     var limit = backlog.bytes < SHORT_LANE_BYTES ? HARD_LIMIT_BYTES : SOFT_LIMIT_BYTES;
     var isAdmitted = !backlog.hasGap && backlogBytes < limit;
-    backlog.hasGap = !isAdmitted && lane.isContiguous();
+    backlog.hasGap = !isAdmitted && stream.isContiguous();
     return isAdmitted;
   }
 
@@ -91,15 +91,15 @@ final class SendQueue {
    * Adds a frame for which {@link #admit} has returned true. The queue takes ownership of the
    * buffer.
    */
-  synchronized void add(MessageStream lane, boolean isUrgent, ByteBuf frame) {
+  synchronized void add(MessageStream stream, boolean isUrgent, ByteBuf frame) {
     if (isClosed) {
       frame.release();
       return;
     }
     var backlog =
         isUrgent
-            ? backlogs.getOrDefault(lane, urgent)
-            : backlogs.computeIfAbsent(lane, Backlog::new);
+            ? backlogs.getOrDefault(stream, urgent)
+            : backlogs.computeIfAbsent(stream, Backlog::new);
     backlog.frames.addLast(frame);
     backlog.bytes += frame.readableBytes();
     if (backlog != urgent) {
@@ -153,7 +153,7 @@ final class SendQueue {
 
   private void queueUp(Backlog backlog) {
     if (backlog.frames.isEmpty()) {
-      backlogs.remove(backlog.lane);
+      backlogs.remove(backlog.stream);
     } else {
       (backlog.frames.getFirst().readableBytes() > FrameAssembler.MAX_BYTES ? large : small)
           .addLast(backlog);

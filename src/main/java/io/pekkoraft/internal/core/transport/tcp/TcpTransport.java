@@ -214,10 +214,10 @@ public final class TcpTransport implements NodeTransport {
     if (message instanceof NodeMessage.Pong) {
       connection.skipBackoff();
     }
-    var lane = MessageStream.of(message, bytes);
-    var isUrgent = bytes == 0 || lane == MessageStream.CONTROL;
-    if (connection.isReady(lane, isUrgent)) {
-      connection.send(lane, isUrgent, format.write(message));
+    var stream = MessageStream.of(message, bytes);
+    var isUrgent = bytes == 0 || stream == MessageStream.CONTROL;
+    if (connection.isReady(stream, isUrgent)) {
+      connection.send(stream, isUrgent, format.write(message));
     } else {
       listener.notSent(node, message);
     }

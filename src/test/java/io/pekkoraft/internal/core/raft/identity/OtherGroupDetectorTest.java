@@ -65,7 +65,7 @@ class OtherGroupDetectorTest {
     var localRead = peer.receivesRead("x", new ReadConsistency.AtLeast(LogIndex.ZERO));
     assertThat(localRead.receiveMessage().getError()).isInstanceOf(NotLeader.class);
     assertThat(peer.status().groupProblem().orElseThrow())
-        .contains("founded by [p1]", "p2 leads group " + OTHER);
+        .contains("bootstrapped by [p1]", "p2 leads group " + OTHER);
   }
 
   @Test

@@ -67,9 +67,9 @@ class ChannelWriterLincheckTest {
       writer = new ChannelWriter(proxy(Channel.class, channel));
     }
 
-    ByteBuf send(MessageStream lane) {
+    ByteBuf send(MessageStream stream) {
       var frame = Unpooled.wrappedBuffer(new byte[1]);
-      writer.send(lane, false, frame);
+      writer.send(stream, false, frame);
       return frame;
     }
 
@@ -90,7 +90,7 @@ class ChannelWriterLincheckTest {
   }
 
   @Test
-  @DisplayName("a frame that is sent during a flush is flushed once, after those of its lane")
+  @DisplayName("a frame that is sent during a flush is flushed once, after those of its stream")
   void sendDuringFlush() {
     Interleavings.check(
         60,

@@ -31,14 +31,14 @@ class SendQueueTest {
     fragments.close();
   }
 
-  private void add(MessageStream lane, int type, int bytes) {
+  private void add(MessageStream stream, int type, int bytes) {
     var content = new byte[bytes];
     new Random(type).nextBytes(content);
-    queue.add(lane, bytes == 0, FrameFormat.write(type, content));
+    queue.add(stream, bytes == 0, FrameFormat.write(type, content));
   }
 
   @Test
-  @DisplayName("the reply to a write does not wait in the lane of bulk data")
+  @DisplayName("the reply to a write does not wait in the stream of bulk data")
   void bulkLane() {
     var id = new NodeMessage.RequestId(1, 1);
     var bulk = new NodeMessage.Reply("n1", id, new byte[] {NodeMessage.Reply.BULK});
@@ -84,7 +84,7 @@ class SendQueueTest {
   }
 
   @Test
-  @DisplayName("lanes take turns, and the frames of each arrive intact and in order")
+  @DisplayName("streams take turns, and the frames of each arrive intact and in order")
   void keepsOrderOfLane() throws Exception {
     add(A, 1, MIB);
     add(A, 2, 0);
