@@ -68,22 +68,24 @@ public final class CommandContext {
   }
 
   /**
-   * Returns the log index at which the group started after its latest restore from a backup or
-   * recovery from a lost quorum, or {@link LogIndex#ZERO} if neither has happened.
+   * Returns the log index at which the group last started over, or {@link LogIndex#ZERO} if it
+   * never has. A group starts over when it is restored from a backup, or when an operator recovers
+   * it from a lost quorum.
    *
    * <p>The former group, that is, the group as it ran before the restore or recovery, may have
    * applied further commands after the state that was restored. A right that was granted at a lower
    * index, such as a lock, may therefore have expired or been released in the former group,
    * although the restored state still shows it.
    *
-   * <p>The index is also set for a new group that may replace a former group of the same name. This
-   * applies to every group that {@code ClusterRaft} runs, and to a group that the application
-   * spawns itself if the former group was deleted or if {@link StateMachine#issuesFencingTokens()}
-   * returns true.
+   * <p>The creation of a new group also counts as starting over if the group may be replacing a
+   * former group of the same name. This applies to every group that {@code ClusterRaft} runs. It
+   * applies to a group that the application spawns itself if the former group was deleted, or if
+   * {@link StateMachine#issuesFencingTokens()} returns true.
    *
-   * <p>The planned promotion of a standby cluster (a copy that is kept up to date from the
-   * continuous backup, in order to take over) does not change this index, because the new group has
-   * every command of the former group. A forced promotion counts as a restore.
+   * <p>A standby cluster is a copy that is kept up to date from the continuous backup, so that it
+   * can take over. If the standby takes over as planned, with every command of the former group,
+   * this index does not change. If an operator forces it to take over although commands may be
+   * missing, that counts as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;

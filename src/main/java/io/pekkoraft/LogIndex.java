@@ -3,8 +3,9 @@ package io.pekkoraft;
 /**
  * The index of an entry in the Raft log.
  *
- * @param value the index as a number, which is never negative. The first entry has index 1 (Figure
- *     2 of the Raft paper), and 0 stands for "before the first entry"
+ * @param value the index as a number, which is never negative. The first entry normally has index 1
+ *     (Figure 2 of the Raft paper), and 0 stands for "before the first entry". Some groups start at
+ *     a higher index; see {@link StateMachine#issuesFencingTokens()}
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
   /** The index before the first entry, and the last index of an empty log. */

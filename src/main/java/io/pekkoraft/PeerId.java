@@ -9,7 +9,7 @@ import java.util.TreeSet;
 
 /**
  * The name of a peer, which is one member of a Raft group. The name is unique within the group. It
- * cannot be changed, because the peer's journal is stored under this name.
+ * cannot be changed, because the peer's term, vote and log are stored under this name.
  *
  * @param value the name, which consists of 1 to 64 ASCII letters, digits, dots, dashes or
  *     underscores. It must not be "." or "..", because it is also used as the name of a directory

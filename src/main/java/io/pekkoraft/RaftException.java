@@ -4,8 +4,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failure of a request to a Raft group. The subclass indicates whether the request took effect,
- * and therefore whether it is safe to retry:
+ * The failure of a request to a Raft group, or to the event store, which keeps the data of Pekko
+ * Persistence in Raft groups. A <em>peer</em> is one member of a group.
+ *
+ * <p>The subclass indicates whether the request took effect, and therefore whether it is safe to
+ * retry:
  *
  * <ul>
  *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}:
@@ -15,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ResultLost}: the request was executed, but its result is not available.
  *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same
  *       command may have taken effect.
- *   <li>{@link SubscriptionFailed}: a stream of notifications cannot continue.
+ *   <li>{@link SubscriptionFailed}: a stream of {@linkplain Notification notifications}, which
+ *       carry the values that commands publish, cannot continue.
  * </ul>
  *
  * <p>New versions may add subclasses and reasons, so code that distinguishes them needs a default
@@ -133,7 +137,8 @@ public abstract sealed class RaftException extends RuntimeException {
   /**
    * Indicates that the request cannot be served at present, for the reason given in the message.
    * The request had no effect. Retry later, unless the message names a cause that you must correct
-   * first, such as failing snapshots or a cluster that has been closed for writes.
+   * first. For example, the group may be unable to take snapshots, or the cluster may have been
+   * closed for writes so that another cluster can take over.
    */
   public static final class Overloaded extends RaftException {
     private static final long serialVersionUID = 1L;
@@ -218,13 +223,16 @@ public abstract sealed class RaftException extends RuntimeException {
   }
 
   /**
-   * Indicates that the application's code, such as a command or query handler, failed, or that an
-   * operator made all peers skip the command. The state has not changed.
+   * Indicates that the request failed without changing the state. Usually the application's code,
+   * such as a command or query handler, has thrown an exception. The exception also occurs if an
+   * operator made all peers skip the command, or if the event store cannot read a stored record.
    */
   public static final class CommandFailed extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the exception. The cause is the exception that the application's code threw. */
+    /**
+     * Creates the exception with a cause, such as the exception that the application's code threw.
+     */
     public CommandFailed(String message, Throwable cause) {
       super(message, cause);
     }
@@ -267,7 +275,8 @@ public abstract sealed class RaftException extends RuntimeException {
 
     /**
      * The reason why a subscription has failed. Whatever the reason, the subscriber can read the
-     * current state with {@code readWithIndex} and subscribe again after the returned index.
+     * current state with {@code RaftGroup.readWithIndex} and subscribe again after the returned
+     * index.
      */
     public enum Reason {
       /**
@@ -277,8 +286,8 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       VALUES_DISCARDED,
       /**
-       * The group was restored from a backup, or was deleted and created again, so the index after
-       * which the subscriber wants to continue refers to a different log.
+       * The group was restored from a backup, recovered from a lost quorum, or deleted and created
+       * again, so the index after which the subscriber wants to continue refers to a different log.
        */
       OTHER_GROUP,
       /** The group has not reached the index after which the subscription should begin. */

@@ -47,12 +47,16 @@ public abstract class StateMachine<State> {
   /** Returns the initial state, before any command has been applied. */
   public abstract State emptyState();
 
-  /** Returns the handler that applies commands to the state. The library calls this method once. */
+  /**
+   * Returns the handler that applies commands to the state. A peer calls this method when it
+   * starts, and not for each command.
+   */
   public abstract CommandHandler<State> commandHandler();
 
   /**
-   * Returns the handler that answers queries. The library calls this method once. With the default
-   * handler, every query fails with {@link RaftException.CommandFailed}.
+   * Returns the handler that answers queries. A peer calls this method when it starts, and not for
+   * each query. With the default handler, every query fails with {@link
+   * RaftException.CommandFailed}.
    *
    * <p>The handler must not modify the state. A query runs on one peer only, so a modification
    * would make the states of the peers diverge.
@@ -62,10 +66,13 @@ public abstract class StateMachine<State> {
   }
 
   /**
-   * Returns the version of this state machine's rules, starting at 1. Raise the version when a
-   * release of the application changes what a command does. The handler must then follow the old
-   * rules while {@link CommandContext#version()} is lower than the new version, so that peers with
-   * the old and the new release compute the same state. The result must be a constant.
+   * Returns the version of this state machine's rules, starting at 1. The result must be a
+   * constant. Raise the version when a release of the application changes what a command does.
+   *
+   * <p>The group switches to the new version when all its peers support that version, and {@link
+   * CommandContext#version()} tells the handler which version applies to a command. The handler
+   * must follow the old rules until the switch, so that peers with the old and the new release
+   * compute the same state.
    */
   public int version() {
     return 1;
@@ -76,10 +83,10 @@ public abstract class StateMachine<State> {
    * #version()}. Raise this value in the release that removes the code for an old version. The
    * result must be a constant.
    *
-   * <p>A peer never applies a command of an older version, because the new rules could change a
-   * result that a client has already received. A peer that encounters such a command stops applying
-   * entries, reports the reason, and continues when it has received a newer snapshot from its
-   * leader.
+   * <p>The log may still contain commands to which an older version applies. A peer never applies
+   * such a command with the new rules, because they could change a result that a client has already
+   * received. Instead, the peer stops applying entries, reports the reason, and continues when its
+   * leader has sent a snapshot that includes the command.
    */
   public int oldestVersion() {
     return 1;
@@ -87,14 +94,15 @@ public abstract class StateMachine<State> {
 
   /**
    * Returns true if other systems use the log indexes or terms of this state machine's group as
-   * fencing tokens. The default is false, and the result must be a constant.
+   * fencing tokens, that is, as increasing numbers by which they reject outdated requests. The
+   * default is false, and the result must be a constant.
    *
    * <p>When a group that the application spawns itself is bootstrapped on empty disks, its terms
    * and indexes normally start at 1. The group would then repeat the tokens of a former group whose
    * disks were lost. If this method returns true, the group instead starts at a term and an index
    * that are derived from the wall clock, such as 630720000000000. A group that {@code ClusterRaft}
-   * runs always starts in this way. The result has no effect on an existing group or in the
-   * simulator.
+   * runs always starts in this way. The result has no effect on an existing group, or on a
+   * simulated group of the test kit.
    */
   public boolean issuesFencingTokens() {
     return false;

@@ -4,8 +4,9 @@ package io.pekkoraft;
  * A Raft term, which serves as the logical clock of a Raft group. Each term begins with an election
  * and has at most one leader (§5.1).
  *
- * @param value the number of the term, which is 0 before the first election and increases with each
- *     election
+ * @param value the number of the term, which is normally 0 before the first election and increases
+ *     with each election. Some groups start at a higher term; see {@link
+ *     StateMachine#issuesFencingTokens()}
  */
 public record Term(long value) implements Comparable<Term> {
   /** The term before the first election. */

@@ -24,8 +24,9 @@ import org.apache.pekko.annotation.InternalApi;
  * one set of voters to another, the configuration is <em>joint</em>, and every decision needs a
  * majority of each set.
  *
- * <p>The configuration also records the {@link Incarnation} of each peer, which identifies the
- * peer's journal. This lets the group recognize a peer that has returned with an empty disk.
+ * <p>The configuration also records the {@link Incarnation} of each peer, which is a random number
+ * that the peer chooses when it first stores data on a disk. This lets the group recognize a peer
+ * that has returned with an empty disk.
  *
  * @param voters the peers that vote. In a joint configuration, these are the new voters
  * @param outgoing the old voters, which also vote while the configuration is joint. The set is
@@ -240,8 +241,8 @@ public record Configuration(
    * voters change, the result is a joint configuration. If only learners change, the result is
    * already the final configuration, because the quorums stay the same.
    *
-   * @throws ChangeRefused if the change is not possible. This method does not check the base
-   *     version of {@code change}
+   * @throws ChangeRefused if the change is not possible. This method does not check {@link
+   *     MembershipChange#baseVersion}
    * @throws IllegalStateException if this configuration is {@link #NONE}
    */
   @InternalApi

@@ -76,6 +76,10 @@ public record Problem(
    * The type of a problem. Each kind has a fixed severity. If a kind is declared with a health
    * check, it fails that check and all checks that precede it in {@link Check}. The other kinds
    * fail no health check.
+   *
+   * <p>In the descriptions, the <em>event store</em> is the set of Raft groups that store the data
+   * of Pekko Persistence. A <em>replica</em> is a peer that the library has placed on a node,
+   * together with the peer's data.
    */
   public enum Kind {
     // Problems that any peer can have.
@@ -87,7 +91,7 @@ public record Problem(
      * a while after the peer has restarted.
      */
     PEER_FAILED(Severity.ERROR, Check.STARTED),
-    /** The peer is reading its journal and its latest snapshot. */
+    /** The peer is starting, and is reading its stored Raft state and its latest snapshot. */
     RECOVERING(Severity.ERROR, Check.STARTED),
     /** The peer could not form or join a group with the peers that it was started with. */
     GROUP_NOT_JOINED(Severity.ERROR, Check.READY),
@@ -124,7 +128,10 @@ public record Problem(
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
-    /** The peer has not caught up, and receives no log entries while its disk is full. */
+    /**
+     * The peer has not caught up, and its disk is full. The leader normally sends no log entries to
+     * such a peer.
+     */
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
     /** The peer has not applied its log through {@link RaftStatus#catchUpTarget}. */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
@@ -170,8 +177,8 @@ public record Problem(
      */
     TIMER_FAILED(Severity.WARNING),
     /**
-     * A membership change is in progress, so commits need a majority of both the old and the new
-     * voters (§6).
+     * The set of voters is changing, so commits need a majority of both the old and the new voters
+     * (§6).
      */
     CHANGING_MEMBERSHIP(Severity.NOTICE),
 
@@ -335,7 +342,8 @@ public record Problem(
    * the startup check.
    *
    * @param sentence a description of the problem that names the affected object, such as an entity
-   *     type. The health checks show this text even to callers without the admin token
+   *     type. The health checks show this text even to HTTP clients that do not send the secret
+   *     token for admin requests
    */
   public static Problem notStarted(String sentence) {
     return of(Kind.NOT_STARTED, sentence);
@@ -343,10 +351,12 @@ public record Problem(
 
   /**
    * Creates a problem that only other nodes or an operator can solve. The problem fails the
-   * readiness check. It does not fail the startup check, because a restart would not help.
+   * readiness check, but not the startup check. Kubernetes restarts a node that keeps failing the
+   * startup check, and a restart would not solve such a problem.
    *
    * @param sentence a description of the problem that names the affected object, such as an entity
-   *     type. The health checks show this text even to callers without the admin token
+   *     type. The health checks show this text even to HTTP clients that do not send the secret
+   *     token for admin requests
    */
   public static Problem notReady(String sentence) {
     return of(Kind.NOT_READY, sentence);
@@ -409,8 +419,8 @@ public record Problem(
   }
 
   private String subject(PeerId id) {
-    // Omit a node name that equals the peer id, because it would only repeat the id. A node without
-    // a data directory is named after its peer.
+    // Omit a node name that equals the peer id, because it would only repeat the id. The status
+    // uses the peer id as the name of a node whose real name it does not know.
     var node = nodes.stream().filter(name -> !name.equals(id.value())).findFirst();
     var name = id + node.map(" on "::concat).orElse("");
     return groups.size() == 1

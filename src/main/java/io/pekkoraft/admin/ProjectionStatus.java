@@ -73,10 +73,16 @@ public record ProjectionStatus(
      */
     UNKNOWN,
     /**
-     * The projection has a gap that the application or an operator has accepted. Either the
-     * projection was allowed to start although events of its source had been deleted, or an
-     * operator has moved the offset of a view, or a retired instance of a view has not processed
-     * all events of its source.
+     * The projection has a gap that the application or an operator has accepted. This is the case
+     * in three situations:
+     *
+     * <ul>
+     *   <li>The projection was allowed to start although events of its source had been deleted.
+     *   <li>The projection fills a view, and its offset was set manually or it began at an initial
+     *       offset.
+     *   <li>The projection fills a view, and a retired instance has not processed all events of its
+     *       source.
+     * </ul>
      */
     ACCEPTED,
     /**
@@ -176,7 +182,7 @@ public record ProjectionStatus(
    * the event store.
    *
    * @param text a description of the exception. The text may contain personal data, so it is empty
-   *     in a response that requires no admin token
+   *     in an HTTP response that a client can obtain without the secret token for admin requests
    * @param offset the offset of the envelope on which the handler failed, or of the event that
    *     cannot be deserialized. If the handler processes a group of envelopes, this is the offset
    *     of the first envelope. The offset is empty for other failures, and in a response that

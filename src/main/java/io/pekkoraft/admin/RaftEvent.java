@@ -482,9 +482,10 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has lost the end of its journal, or its snapshot. The group's leader repairs the peer
-   * by sending the lost data. Until then, the peer does not become leader, and if its journal is
-   * affected, it does not vote either.
+   * The peer has lost its snapshot, or may have lost the end of its journal, in which it stores its
+   * term, its vote and its log. The group's leader repairs the peer by sending the lost data. Until
+   * then, a peer whose journal is affected neither votes nor becomes leader. A peer without its
+   * snapshot still votes, but leads only temporarily, to pass its log on to other peers.
    *
    * @param loss a description of the lost data and of what the repair requires
    */
@@ -528,8 +529,9 @@ public sealed interface RaftEvent {
        */
       OVERLOADED,
       /**
-       * The cluster has been closed for writes, by the command {@code ctl close} or because a
-       * standby cluster was promoted to replace it.
+       * The cluster has been closed for writes, so that a standby cluster (a copy that is kept up
+       * to date from the continuous backup) can replace it. The command {@code ctl close} closes a
+       * cluster, and so does the takeover by its standby.
        */
       CLOSED,
       /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */

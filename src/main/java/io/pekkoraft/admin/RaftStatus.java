@@ -68,10 +68,11 @@ public interface RaftStatus {
   boolean incarnationMismatch();
 
   /**
-   * The index that the peer must have applied to count as caught up. Initially, the target is the
-   * first commit index that a leader announces after the peer starts. The target is raised when the
-   * peer falls behind by more than 10 000 entries, and while the peer waits for a snapshot from its
-   * leader.
+   * The index that the peer must have applied to count as caught up. The target starts at the first
+   * commit index that a leader announces after the peer starts. It is raised when the peer falls
+   * behind by more than 10 000 entries, or by any number of entries if its disk is full, and while
+   * the peer receives a snapshot from its leader. Until the peer knows that an entry of the current
+   * term is committed, the target is at least {@link #lastIndex}.
    */
   LogIndex catchUpTarget();
 
@@ -103,8 +104,8 @@ public interface RaftStatus {
   Term lastTerm();
 
   /**
-   * True if the peer has lost part of its journal (see {@link #dataLoss}). Such a peer does not
-   * vote until it has been repaired.
+   * True if the peer may have lost the most recent writes of its term, its vote or its log (see
+   * {@link #dataLoss}). Such a peer does not vote until the leader has repaired it.
    */
   boolean incomplete();
 
@@ -177,7 +178,7 @@ public interface RaftStatus {
 
   /** The role of a peer. */
   enum Role {
-    /** The peer is recovering from its journal and does not take part in the group yet. */
+    /** The peer is reading its stored Raft state, and does not take part in the group yet. */
     RECOVERING,
     /**
      * The peer does not belong to a group yet. It is bootstrapping a group with the other founding

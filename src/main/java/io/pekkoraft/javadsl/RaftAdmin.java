@@ -269,7 +269,8 @@ public final class RaftAdmin {
    * RaftException.CommandFailed}.
    *
    * <p>A peer that has applied the command may have acknowledged it to the client. The command is
-   * therefore skipped only if each voter confirms that it has not applied the command.
+   * therefore skipped only if each voter that is not in {@code lost} confirms that it has not
+   * applied the command.
    *
    * @param index the log index of the command
    * @param lost the voters that are permanently lost, and so do not have to confirm. If such a

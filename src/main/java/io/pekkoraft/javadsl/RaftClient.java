@@ -225,10 +225,10 @@ public final class RaftClient {
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      // While a new subscription to the group (see RaftGroup.subscribe) reads its start index, the
-      // registry queues this actor system's commands, so that the subscriber does not miss what
-      // they publish. Send the close request through the same queue, so that it does not overtake
-      // such commands.
+      // While a new subscription to the group (see RaftGroup.subscribe) reads its start index,
+      // whenOpen queues this actor system's commands, so that the subscriber does not miss the
+      // values that these commands publish. Send the close request through the same queue, so that
+      // it does not overtake such commands.
       subscriptions
           .whenOpen(
               group,

@@ -384,8 +384,8 @@ public final class RaftGroup {
   /**
    * Returns a handle to a group whose peers are not listed in advance, but are looked up through
    * the {@code PeerLocator} that this node has registered for the group. The set of peers may
-   * change at any time. The library's other packages call this method through {@code
-   * InternalGroups}.
+   * change at any time. {@code InternalGroups} calls this private method through a method handle,
+   * on behalf of the library's other packages.
    */
   private static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -397,8 +397,8 @@ public final class RaftGroup {
 
   /**
    * Returns the application's handle to a machine group, which is a group whose peers the library
-   * places on cluster nodes (see {@code ClusterRaft}). The library's other packages call this
-   * method through {@code InternalGroups}.
+   * places on cluster nodes (see {@code ClusterRaft}). {@code InternalGroups} calls this private
+   * method through a method handle, on behalf of the library's other packages.
    *
    * @param whyClosed returns the reason why requests to the group must be rejected now, or empty if
    *     they are allowed. It is called for each request
@@ -646,10 +646,10 @@ public final class RaftGroup {
    * had. To delete a group that is not running, call this method on the handle that {@link
    * #of(ActorSystem, String, Set)} returns.
    *
-   * <p>If the group runs on several nodes, call this method on each node. Until a majority of the
-   * voters has been deleted, the remaining voters keep the group running. A new group with the same
-   * founding members forms only when all of them have deleted the old group, which they may do in
-   * any order. The new group never receives any data of the old group.
+   * <p>If the group runs on several nodes, call this method on each node. The remaining voters keep
+   * the group running for as long as they are a majority. A new group with the same founding
+   * members forms only when all of them have deleted the old group, which they may do in any order.
+   * The new group never receives any data of the old group.
    *
    * <p>After a failure or a crash, call this method again. The group cannot be spawned on this node
    * while its deletion is unfinished.
@@ -658,9 +658,9 @@ public final class RaftGroup {
    *     fails with the same errors as {@link #stop}, or with {@link RaftException.ChangeRefused}.
    *     The reason is {@code IN_PROGRESS} if other peers of the group or another deletion are
    *     running in this actor system, and {@code FAILED} if the journal or the disk has failed
-   * @throws IllegalArgumentException if this is a group of the event store, or a group that {@code
-   *     ClusterRaft} runs. Use {@code ClusterRaft.delete} to delete a group that {@code
-   *     ClusterRaft} runs
+   * @throws IllegalArgumentException if this is a group of the event store (the library's
+   *     replicated journal), such as {@code events-0}, or a group that {@code ClusterRaft} runs.
+   *     Use {@code ClusterRaft.delete} to delete a group that {@code ClusterRaft} runs
    */
   public CompletionStage<Done> delete() {
     var deletion = new GroupDeletion(admin.groupPeers(), admin.settings());

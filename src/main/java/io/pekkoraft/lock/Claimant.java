@@ -218,9 +218,9 @@ final class Claimant {
   }
 
   /**
-   * Withdraws a waiting claim because the node is shutting down. A claim that has not yet received
-   * a reply continues until the reply arrives, because a shutdown only stops claims from waiting,
-   * and this claim may get its lock at once.
+   * Withdraws a waiting claim because the node is shutting down. Free locks can still be acquired
+   * at this stage of the shutdown. A claim that has not yet received a reply therefore continues
+   * until the reply shows whether it would have to wait.
    */
   private Behavior<Message> onLeaveQueue() {
     leavesQueue = true;
@@ -446,9 +446,9 @@ final class Claimant {
   }
 
   /**
-   * Stops this actor and runs {@code completion} on the executor for callbacks. Later calls do not
-   * run their completion, because the {@code PostStop} handler calls this method again when the
-   * actor stops.
+   * Stops this actor and runs {@code completion} on the executor for callbacks. Only the first call
+   * runs its {@code completion}, because a {@code PostStop} handler may call this method again when
+   * the actor stops.
    */
   private Behavior<Message> stopAfter(Runnable completion) {
     if (!isStopping) {

@@ -21,15 +21,16 @@ public final class LockException extends RuntimeException {
      */
     NOT_RENEWED,
     /**
-     * The Raft group that stores the locks no longer has a record of this holder or waiter, because
-     * the group was restored from a backup or created again.
+     * The Raft group that stores the locks no longer has a record of this holder or waiter. The
+     * group was restored from a backup or created again, or a clock has drifted by more than {@code
+     * pekko-raft.reads.max-clock-drift}.
      */
     REVOKED,
     /** The {@link Locks} client was closed, or its actor system is shutting down. */
     CLOSED,
     /**
-     * The future of a {@link Locks#withLock} job timed out or was canceled. The job may still be
-     * running, so its lock expires instead of being released.
+     * The future that a {@link Locks#withLock} job returned has timed out or was canceled. The job
+     * may still be running, so its lock expires instead of being released.
      */
     ABANDONED
   }

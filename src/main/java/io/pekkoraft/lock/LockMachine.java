@@ -19,9 +19,9 @@ import org.apache.pekko.Done;
 
 /**
  * The replicated state machine that stores the locks of {@link Locks}. Each lock is a queue of
- * <em>claims</em>, where a claim is one caller's request for the lock, and the first claim in the
- * queue holds the lock. Each claim has a timer that removes it, and each renewal restarts that
- * timer. A holder or a waiter that has crashed is therefore removed after its time to live.
+ * <em>claims</em>, where a claim is one caller's request for the lock, and the lock is granted to
+ * the first claim in the queue. Each claim has a timer that removes it, and each renewal restarts
+ * that timer. A holder or a waiter that has crashed is therefore removed after its time to live.
  *
  * <p>The command that removes the holder's claim also grants the lock to the next claim, and
  * publishes a notification of the grant. The log index of that command is the fencing token. The
@@ -29,12 +29,13 @@ import org.apache.pekko.Done;
  * its own last request, and cannot know when the grant took place.
  *
  * <p>After a restore from a backup, the state may be missing locks that were granted between the
- * backup and the restore, and whose holders are still working. A restore therefore removes all
- * claims, and no lock is granted until the maximum time to live has passed. A planned failover to a
- * standby (a copy of the cluster that is kept up to date from the continuous backup) does not count
- * as a restore, because it loses no command (see {@link CommandContext#restoredAt()}). In that case
- * the claims and their timers continue, and so does an unfinished waiting period from an earlier
- * restore.
+ * backup and the restore, and whose holders are still working. The first command after a restore
+ * therefore removes all claims, and starts a <em>waiting period</em> as long as the maximum time to
+ * live, in which no lock is granted. A recovery from a lost quorum also counts as a restore (see
+ * {@link CommandContext#restoredAt()}). A planned failover to a standby (a copy of the cluster that
+ * is kept up to date from the continuous backup) does not, because it loses no command. After such
+ * a failover, the claims and their timers continue, and so does an unfinished waiting period from
+ * an earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The maximum number of claims that may wait behind the first claim of a lock. */
@@ -106,8 +107,8 @@ final class LockMachine extends StateMachine<LockTable> {
 
   /**
    * Allows locks to be granted again when the waiting period after the latest restore has elapsed.
-   * This command grants no lock itself. Each lock is granted when one of its waiters next renews
-   * its claim.
+   * This command grants no lock itself. Each lock is granted by the next command that adds, renews
+   * or removes one of its claims.
    */
   private Effect<Done, LockTable> onReopen(
       CommandContext context, LockTable stored, Reopen reopen) {

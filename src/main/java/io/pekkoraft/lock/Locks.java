@@ -226,8 +226,9 @@ public final class Locks {
    * @param job a function that starts the work, and returns a future that completes when the work
    *     has stopped
    * @return a future that completes with the outcome of the job after the lock has been released,
-   *     even if the lock was lost while the job ran. If the job was not started, the future fails
-   *     as described for {@link #acquire(String)}
+   *     even if the lock was lost while the job ran. If the lock is not acquired, the future fails
+   *     as described for {@link #acquire(String)}. If the lock is lost before the job starts, the
+   *     future fails with a {@link LockException}
    */
   public <T> CompletableFuture<T> withLock(
       String name, Function<HeldLock, ? extends CompletionStage<T>> job) {

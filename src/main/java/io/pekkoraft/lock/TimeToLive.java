@@ -16,8 +16,8 @@ import java.util.Locale;
  * the group's clock being fast (Gray and Cheriton, "Leases", 1989).
  *
  * <p>For example, with a time to live of 15 s and a drift of 5%, a holder renews every 3 s, and
- * gives up 12.2 s after it sent its last confirmed renewal. It then has at least 1.4 s to stop its
- * work.
+ * gives up 12.2 s after it sent its last confirmed renewal. It then has about 1.4 s or more to stop
+ * its work.
  *
  * @param maxClockDrift the fraction by which a monotonic clock may be too fast or too slow
  */
@@ -63,7 +63,8 @@ record TimeToLive(Duration duration, double maxClockDrift) {
 
   /**
    * Returns how long a client may rely on its claim, in nanoseconds from the time at which it sent
-   * a request that the group has confirmed.
+   * a request that the group has confirmed. The result is the time to live, reduced by the worst
+   * clock drift, and then by a tenth in which the holder can stop its work.
    */
   long validNanos() {
     var certain = duration.toNanos() * (1 - maxClockDrift) / (1 + maxClockDrift);

@@ -127,9 +127,10 @@ public final class View<R> {
    * corrects the projection's handler.
    *
    * <p>The version protects rows during a rolling deployment. A projection instance (the part of a
-   * projection that has one {@code ProjectionId}) with an older version waits when it reaches a row
-   * that a newer version has written, instead of overwriting the row and losing the new fields.
-   * Such an instance also does not take part in a rebuild of the view. Readers ignore the version.
+   * projection that has one {@code ProjectionId}) with an older version fails when it reads or
+   * changes a row that a newer version has written, instead of overwriting the row and losing the
+   * new fields. The instance continues when its node runs the newer release. An instance with an
+   * older version also does not take part in a rebuild of the view. Readers ignore the version.
    *
    * <p>A projection fails to start if its tables or their fields differ from those of another
    * release with the same version. This check cannot detect a change inside an {@code Object}, a

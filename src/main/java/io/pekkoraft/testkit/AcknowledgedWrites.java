@@ -12,9 +12,9 @@ import java.util.TreeMap;
  */
 final class AcknowledgedWrites {
   /**
-   * The slowest rate of a peer's clock, relative to the simulation's virtual time. A peer with a
-   * slow clock underestimates the age of its state, so the staleness that a read tolerates is
-   * divided by this rate.
+   * The slowest rate of a peer's clock that this class allows for, relative to the simulation's
+   * virtual time. A peer with a slow clock underestimates the age of its state, so the staleness
+   * that a read tolerates is divided by this rate.
    */
   private static final double MIN_CLOCK_RATE = 0.9;
 

@@ -143,7 +143,8 @@ final class AppliedOracle {
 
   /**
    * Records that a peer writes a snapshot of the state that results from the commands in {@code
-   * history}, and checks that all snapshots at the same index include the same commands.
+   * history}, and checks that all snapshots whose last command has the same index include the same
+   * commands.
    */
   void wroteSnapshot(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.lastIndex(), history);
@@ -155,8 +156,8 @@ final class AppliedOracle {
   }
 
   /**
-   * Returns the commands up to index {@code last}, or null if no peer has written a snapshot at
-   * that index.
+   * Returns the commands up to index {@code last}, or null if no peer has written a snapshot whose
+   * last command has that index.
    */
   CommandHistory historyThrough(LogIndex last) {
     return histories.get(last);

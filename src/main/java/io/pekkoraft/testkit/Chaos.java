@@ -117,8 +117,8 @@ public final class Chaos {
 
     /**
      * Returns the number of additional client processes that send requests in a session (see {@link
-     * Cluster#newClient}). The default is 0, and requests are also sent directly to the peers in
-     * any case.
+     * Cluster#newClient}). The default is 0. Regardless of this number, the run also sends requests
+     * directly to the peers.
      */
     default int sessionClients() {
       return 0;

@@ -199,7 +199,7 @@ public final class Cluster {
   }
 
   /**
-   * Starts a failure detector on each node, as between real nodes. Followers can then notice that
+   * Starts a simulated failure detector for each peer's process. Followers can then notice that
    * their leader's process has stopped, and start an election before their election timeout
    * expires. Until this method is called, only timeouts start elections. {@link Chaos} calls it in
    * half of its runs.
@@ -441,7 +441,8 @@ public final class Cluster {
   /**
    * Sends a message to a peer, and returns without waiting for the reply.
    *
-   * @return the process of the peer, or empty if the peer is not running
+   * @return the process of the peer, or empty if the process is not running or the peer's actor has
+   *     not started yet
    */
   <A> Optional<Node> ask(
       PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> onReply) {
@@ -561,7 +562,8 @@ public final class Cluster {
 
   /**
    * Returns the {@linkplain #connected connected} leader with the highest term, provided that all
-   * connected members follow it. Otherwise the result is empty.
+   * connected members follow it. Otherwise the result is empty. A member that reports an
+   * {@linkplain #runningMembers incarnation mismatch} does not have to follow the leader.
    */
   public Optional<PeerId> leader() {
     return leaderStatus()
@@ -690,7 +692,8 @@ public final class Cluster {
   }
 
   /**
-   * Returns true if so many disks have been lost that the group can never commit an entry again.
+   * Returns true if so many peers have lost their disk or the end of their log that the group can
+   * never elect a leader again.
    */
   public boolean hasLostQuorumPermanently() {
     return oracles.configurations().hasLostQuorumPermanently();

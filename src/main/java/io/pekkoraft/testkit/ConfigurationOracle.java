@@ -130,9 +130,10 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that an entry is committed, and returns true if a quorum of the entry's configuration,
-   * or of a later configuration, has stored the entry. A disk that stored the entry and was lost
-   * later also counts.
+   * Records that an entry is committed, and returns true if a quorum of the configuration in effect
+   * at the entry's index, or of a later configuration, has stored the entry. A later configuration
+   * counts because a leader always uses the newest configuration in its log (§6). A disk that
+   * stored the entry and was lost later also counts.
    *
    * @param holders the peers that currently have the entry on disk
    */
@@ -234,8 +235,9 @@ final class ConfigurationOracle {
 
   /**
    * Checks a journal event that has become durable on a peer's disk. The peers may bootstrap only
-   * one group, and each configuration in a log must be a legal transition from the previous
-   * configuration.
+   * one group, although a {@code GroupForced} event, which an operator's loss-of-quorum recovery
+   * writes, may introduce another group id. Each configuration in a log must be a legal transition
+   * from the previous configuration.
    */
   void synced(PeerId peer, PeerEvent event) {
     if (event instanceof PeerEvent.GroupForced forced) {

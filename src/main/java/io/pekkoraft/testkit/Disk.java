@@ -175,8 +175,8 @@ public final class Disk {
   }
 
   /**
-   * Stalls the disk for {@code duration}. During that time no write completes, not even a write
-   * that is already in progress.
+   * Stalls the disk for {@code duration}. During that time no journal write completes, not even a
+   * write that is already in progress.
    */
   public void stall(Duration duration) {
     stalledUntilNanos = Math.max(stalledUntilNanos, world.now() + duration.toNanos());

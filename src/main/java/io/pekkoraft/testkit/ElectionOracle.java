@@ -35,8 +35,8 @@ final class ElectionOracle {
 
   /**
    * The key under which a vote is recorded. The voter is identified by the model of its disk
-   * instead of by its peer id, because a peer that has lost its disk may vote again in the same
-   * term. {@link DiskModels} creates a new model after each such loss.
+   * instead of by its peer id, because a peer that has lost its disk has forgotten its vote and may
+   * vote again in the same term. {@link DiskModels} creates a new model after each such loss.
    */
   private record VoterInTerm(PersistentState disk, Term term) {}
 

@@ -359,7 +359,8 @@ public final class Evolution<State> {
       return List.of();
     }
     try (var all = Files.list(directory)) {
-      // A number with more digits is higher, so "1000-" must follow "999-".
+      // File names start with the number of the sample. Compare the number of digits first, so that
+      // "1000-" follows "999-".
       Comparator<Path> byDigits =
           Comparator.comparingInt(file -> file.getFileName().toString().indexOf('-'));
       return all.sorted(byDigits.thenComparing(Comparator.naturalOrder())).toList();

@@ -127,9 +127,9 @@ final class LogOracle {
   }
 
   /**
-   * Checks that the positions in a leader's request agree with all entries that were committed
-   * before the leader's election (§5.4.3). Also records these positions, and records the entry at
-   * the leader's commit index as committed.
+   * Checks that the positions in a leader's request agree with all entries that were committed in
+   * an earlier term (§5.4.3). Also records these positions. If the leader has sent the position at
+   * its commit index, the method records that entry as committed.
    */
   private void checkAndRecordPositions(AppendEntries append) {
     checkAndRecordPosition(append, append.previous());

@@ -19,23 +19,24 @@ import java.util.stream.Collectors;
  * Checks that the history of the clients' requests in a simulated run is linearizable, using the
  * order of the log as the linearization. It implements {@link Simulation#linearizable()}.
  *
- * <p>A general linearizability checker searches among all possible orders. It cannot call a command
- * handler that uses its log index, its timestamp or timers, because the clients do not see these
- * inputs. The simulator, however, records which commands were applied, with which context, and when
- * (see {@link ReplayedLog}). This class therefore only has to verify that one order:
+ * <p>A general linearizability checker searches among all possible orders, and executes the
+ * commands in each. Such a checker cannot execute a command whose handler uses the log index, the
+ * timestamp or timers, because the clients' history does not contain these inputs. The simulator,
+ * however, records which commands were applied, with which context, and when (see {@link
+ * ReplayedLog}). This class therefore only has to verify the order of the log:
  *
  * <ol>
  *   <li>Each acknowledged command took effect between its call and its return, with the result that
  *       the client received.
  *   <li>Each other command that took effect was fired by a timer, or comes from an earlier call
  *       whose outcome is unknown.
- *   <li>Each read returned the result of a state that existed when the read returned, and that is
- *       at least as new as the states of all operations that had returned before the read was
- *       called.
+ *   <li>Each read returned the result of a state that had been reached by the time the read
+ *       returned, and that is at least as new as the states of all operations that had returned
+ *       before the read was called.
  * </ol>
  *
- * <p>An <em>operation</em> is one request in the clients' history. A <em>step</em> is one command
- * that took effect in the log.
+ * An <em>operation</em> is one request in the clients' history. A <em>step</em> is one command that
+ * took effect in the log.
  */
 final class LogOrderCheck {
   private static final int MAX_LISTED_COMMANDS = 10;

@@ -27,8 +27,8 @@ import org.apache.pekko.pattern.StatusReply;
  * changes, new peers, lost disks, and messages of another group.
  *
  * <p>A disk is normally lost only if the group keeps a quorum of undamaged peers. The exception is
- * the rare event {@code LOST_QUORUM}, which destroys the quorum on purpose, and after which this
- * class injects nothing more.
+ * the rare event {@code LOST_QUORUM}, which destroys the quorum on purpose. After that event,
+ * further calls of {@link #inject()} do nothing.
  */
 final class MembershipChurn {
   private static final int MAX_NEW_PEERS = 3;

@@ -13,8 +13,9 @@ import org.slf4j.Marker;
  * Suppresses the log output of simulated nodes, which would otherwise fill the test output with
  * errors about the injected faults. The log output of the test itself and of other threads is kept.
  *
- * <p>Suppression works only with Logback, because Pekko's typed actors call SLF4J directly, and
- * SLF4J has no filters of its own.
+ * <p>Pekko's typed actors call SLF4J directly, and SLF4J has no filters of its own, so the output
+ * has to be filtered in the logging backend. This class supports only Logback, and suppresses
+ * nothing with another backend.
  */
 final class MutedNodes {
   private MutedNodes() {}

@@ -96,8 +96,10 @@ final class NotificationOracle {
 
   /**
    * Checks that the error with which a subscription has failed is justified. For example, a
-   * subscriber may be told that values were discarded only if values were published after its
-   * {@code position}.
+   * subscriber may be told that values were discarded before it could receive them only if values
+   * were published after {@code position}.
+   *
+   * @param position the log index up to which the subscriber had received all notifications
    */
   void failed(PeerId subscriber, LogIndex position, RaftException failure) {
     if (failure instanceof SubscriptionFailed failed) {

@@ -31,13 +31,14 @@ public final class PeerProcess {
   }
 
   /**
-   * Periodically updates which peers this process can reach, so that the process notices a change
-   * only after a delay, as it would with a failure detector.
+   * Periodically updates this process's references to the peers that are running. The process
+   * therefore notices the start or crash of a peer only after a delay, as it would with a failure
+   * detector.
    */
   private void updateReachablePeers() {
     if (node.isAlive()) {
-      // Take the peer ids from the network, because shared.peers() does not include the peers that
-      // were started after the simulation began.
+      // Take the peer ids from the network, because shared.peers() contains only the initial peers,
+      // and not those that a test has added since.
       shared.world().runAs(node, () -> shared.network().others().forEach(peers::updateReference));
       shared.world().after(LOOKUP_INTERVAL.toNanos(), this::updateReachablePeers);
     }

@@ -278,8 +278,8 @@ final class PeerProcesses {
   }
 
   /**
-   * Makes a stopped peer the only member of a new group, by changing its disk in the same way as
-   * the operator command {@code recover --new-group}.
+   * Makes a stopped peer the only member of a new group, by appending a {@code GroupForced} event
+   * to its journal. This simulates the operator command {@code recover --new-group}.
    */
   void forceNewGroup(PeerId id, GroupId group) {
     var disk = disks.get(id);

@@ -18,10 +18,11 @@ import java.util.TreeMap;
  * the state machine, with the context that the command had in the log. It keeps the result of each
  * command and the state at every log index.
  *
- * <p>A test may deploy several <em>releases</em> of the state machine. A state machine
- * <em>version</em> selects the rules by which commands are applied, and changes at the same log
- * index on all peers. Each release implements a range of versions, and each command is applied by a
- * release that implements the version in the command's context.
+ * <p>A test may deploy several <em>releases</em> (implementations) of the state machine, to
+ * simulate an upgrade. A state machine <em>version</em> selects the rules by which commands are
+ * applied, and changes at the same log index on all peers. Each release implements a range of
+ * versions. This class applies a command with the release whose range starts closest to, but not
+ * above, the version in the command's context.
  */
 final class ReplayedLog {
   private final TreeMap<Long, Object> states = new TreeMap<>();
@@ -60,9 +61,10 @@ final class ReplayedLog {
   }
 
   /**
-   * Registers a release of the state machine that a test has deployed. The release with the highest
-   * version answers all queries. If two releases have the same oldest version, the command handler
-   * of the release with the higher version is kept.
+   * Registers a release of the state machine that a test has deployed. If the release has a higher
+   * version than all releases registered before, it answers all queries from now on, and its
+   * command handler replaces any handler with the same oldest version. Otherwise its handler is
+   * added only if no handler has that oldest version.
    */
   void deployed(StateMachine<?> machine) {
     if (machine.version() > version) {

@@ -22,10 +22,10 @@ public final class Request<R> {
   /**
    * Creates a request that has not been answered yet.
    *
-   * @param process the client or peer process that is responsible for the reply. If the process is
-   *     killed before the reply arrives, the outcome is unknown. The value is null if the request
-   *     is addressed to a peer that is not running, and the caller must then answer the request at
-   *     once
+   * @param process the process of the client that sends the request or, if the test sends the
+   *     request directly to a peer, the process of that peer. If the process is killed before the
+   *     reply arrives, the outcome is unknown. The value is null if that peer is not running, and
+   *     the caller must then answer the request at once
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;

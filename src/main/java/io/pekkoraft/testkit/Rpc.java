@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The requests have the fields that Figure 2 of the Raft paper lists, in the same order. A reply
  * is a separate message, so it also names its sender. The additional fields that real peers
- * exchange, such as timestamps and the numbers of heartbeat rounds, are omitted.
+ * exchange are omitted.
  */
 public sealed interface Rpc {
   /** Returns the sender's current term (§5.1). */
@@ -139,9 +139,10 @@ public sealed interface Rpc {
     }
 
     /**
-     * Returns the command in this entry. The result is empty for the entries that the library
-     * appends for its own purposes: a new leader's no-op (§8), and the entries for sessions,
-     * timers, state machine versions and membership.
+     * Returns the command in this entry. The result is empty for a command that a client sent in a
+     * session, and for the entries that the library appends for its own purposes, such as a new
+     * leader's no-op (§8) and the entries for sessions, timers, state machine versions and
+     * membership.
      */
     public Optional<Command<?>> command() {
       return command;

@@ -18,7 +18,8 @@ import org.apache.pekko.serialization.Serialization;
  * use and the {@code PeerMessage}s that real peers exchange. Fields that an {@code Rpc} does not
  * have are filled with fixed values. This class is thread-safe.
  *
- * @param machineVersion the state machine version that the probes report in their acknowledgements
+ * @param machineVersion the {@code StateMachine.version()} that the probes report in their
+ *     acknowledgements
  */
 record RpcTranslation(Serialization serialization, int machineVersion) {
   static final GroupId GROUP_ID = GroupId.of(1);
@@ -30,8 +31,9 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
   static final Incarnation INCARNATION = Incarnation.of(1);
 
   /**
-   * The heartbeat round number in the replies of probes. A leader treats a reply with this number
-   * as a reply to its latest heartbeat round.
+   * The heartbeat round number in the replies of probes. A leader numbers its rounds of heartbeats,
+   * and a real follower repeats the number in its reply. The leader treats a reply with this value
+   * as a reply to its latest round.
    */
   private static final long LATEST_ROUND = Long.MAX_VALUE;
 

@@ -28,19 +28,20 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
  * });
  * }</pre>
  *
- * <p>The seed determines everything that happens in a run, so a failure can be reproduced with
- * {@code -Dsim.seed=N}. Instances are immutable: each method that configures the simulation returns
- * a modified copy.
+ * The seed determines everything that happens in a run, so a failure can be reproduced with {@code
+ * -Dsim.seed=N}. Instances are immutable: each method that configures the simulation returns a
+ * modified copy.
  *
- * <p>A run that fails is repeated with the same seed, in order to record its last events for the
- * error message. If the logging backend is Logback, the log output of the simulated nodes is
- * suppressed, except during that repetition or when {@code -Dsim.seed=N} is set.
+ * <p>A run that fails is normally repeated with the same seed, in order to record its last events
+ * for the error message. If the logging backend is Logback, the log output of the simulated nodes
+ * is suppressed, except during that repetition or when {@code -Dsim.seed=N} is set.
  *
  * <p>A run that hangs also fails. A run counts as hung after a million steps (such as runs of an
  * actor's mailbox) at one instant of virtual time, or when a single step has been blocked or
- * computing for 120 seconds of real time. Change that limit with {@code -Dsim.timeout-seconds=N},
- * where 0 means no limit. If the step does not react to an interrupt, the seed and the stack trace
- * are printed and the JVM is halted.
+ * computing for 120 seconds of real time. Change this time limit with {@code
+ * -Dsim.timeout-seconds=N}, where 0 means no limit. A step that reaches the time limit is
+ * interrupted, and its run is not repeated. If the step does not react to the interrupt, the seed
+ * and the stack trace are printed and the JVM is halted.
  */
 public final class Simulation {
   private static final int TRACE_LINES = Integer.getInteger("sim.lines", 60);
@@ -116,10 +117,11 @@ public final class Simulation {
   }
 
   /**
-   * Adds a check at the end of the run that the history of all clients' requests is linearizable,
-   * with the state machine as the specification. The check calls the command handler with the
-   * context that each command had in the log, and includes the commands that timers have fired.
-   * Commands and results are compared with {@code equals}.
+   * Adds a check at the end of the run that the history of the clients' requests is linearizable,
+   * with the state machine as the specification. The history does not include reads with session
+   * consistency. The check calls the command handler with the context that each command had in the
+   * log, and includes the commands that timers have fired. Commands and results are compared with
+   * {@code equals}.
    */
   public Simulation linearizable() {
     return linearizable(Object.class, request -> "all");

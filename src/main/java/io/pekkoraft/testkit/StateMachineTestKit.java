@@ -196,7 +196,7 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Sets the wall clock to {@code now}, without advancing the elapsed time. The jump affects the
+   * Sets the wall clock to {@code now}, without letting any time pass. The jump affects the
    * timestamps of later commands and the timers that were started for an instant, but not the
    * timers that were started with a delay. A timer whose instant has passed fires in the next call
    * of {@link #advance}, even if the duration of that call is zero.

@@ -159,7 +159,10 @@ final class StateOracle {
     }
   }
 
-  /** Fails the run because a state could not be restored from its snapshot. */
+  /**
+   * Fails the run because a state could not be written to a snapshot, or was not read back
+   * unchanged.
+   */
   void notRestorable(RoundTripException reason) {
     onViolation.accept(StateRoundTripCheck.failure(reason));
   }
@@ -220,8 +223,9 @@ final class StateOracle {
 
   /**
    * Returns true if the two states are equal. Not every state implements {@code equals}, so states
-   * with the same {@linkplain SnapshotFormat#digest digest} or the same serialized bytes also count
-   * as equal.
+   * with the same {@linkplain SnapshotFormat#digest digest} also count as equal. If there is no
+   * digest, the serialized bytes are compared instead. If a state cannot be serialized, this method
+   * reports that violation and returns true.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {

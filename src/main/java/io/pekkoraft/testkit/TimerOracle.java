@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the timers of a state machine during a simulation: each timer that is not cancelled must
- * fire exactly once, and never early. A timer is a named command that the state machine has
- * scheduled, either after a delay or at an instant.
+ * Checks the timers of a state machine during a simulation: each timer that is neither canceled nor
+ * restarted must fire exactly once, and never early. A timer is a named command that the state
+ * machine has scheduled, either after a delay or at an instant.
  *
  * <p>This oracle (a check that runs alongside the simulation) learns about timers from the effects
  * that the command handler returns. It measures delays in the simulator's virtual time, because the
@@ -38,11 +38,11 @@ final class TimerOracle {
   private double slowestRate = 1;
 
   /**
-   * A timer that has been started, and has neither fired nor been cancelled.
+   * A timer that has been started, and has neither fired nor been canceled.
    *
-   * @param startNanos the virtual time from which the delay is measured. A leader stamps each
-   *     command with the time of its wall clock. This value is the virtual time at which a leader's
-   *     clock first returned the timestamp of the command that started the timer
+   * @param startNanos the virtual time from which the delay is measured. The command that started
+   *     the timer has a timestamp from a leader's wall clock, and this value is the virtual time at
+   *     which a leader first read that timestamp
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
     /**
@@ -131,7 +131,7 @@ final class TimerOracle {
     return !pending.isEmpty();
   }
 
-  /** Returns the timers that have neither fired nor been cancelled. */
+  /** Returns the timers that have neither fired nor been canceled. */
   List<Pending> pending() {
     return List.copyOf(pending.values());
   }

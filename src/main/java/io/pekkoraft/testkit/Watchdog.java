@@ -24,9 +24,9 @@ import org.apache.pekko.annotation.InternalApi;
  * watchdog interrupts the thread, and {@link #run} throws a {@link Hang}. Java cannot stop a thread
  * that ignores interrupts, so in that case the watchdog prints the failure and halts the JVM.
  *
- * <p>The simulation runs on the caller's thread rather than on a separate thread that could be
- * abandoned, because the numbers that {@code ThreadLocalRandom} produces depend on the id of the
- * thread.
+ * <p>The simulation runs on the caller's thread rather than on a new thread that could be abandoned
+ * if it hangs. The numbers that {@code ThreadLocalRandom} produces depend on the id of the thread,
+ * so two runs with the same seed would differ if each had its own thread.
  *
  * <p>This class is not part of the public API. It is public only because the library's mutation
  * tests use several class loaders, and package access does not work across class loaders.
@@ -107,9 +107,9 @@ public final class Watchdog {
   }
 
   /**
-   * Runs a simulation on the current thread, and throws a {@link Hang} if any single step exceeds
-   * the step limit. The system property {@code sim.timeout-seconds} sets that limit, and the
-   * default is 120 seconds.
+   * Runs a simulation on the current thread, and throws a {@link Hang} if any single step, such as
+   * one run of an actor's mailbox, takes longer than the step limit. The system property {@code
+   * sim.timeout-seconds} sets that limit, and the default is 120 seconds.
    *
    * @param steps returns the number of steps that the simulation has executed so far
    */

@@ -20,9 +20,9 @@ public final class ArteryTls {
 
   /**
    * Returns the configuration with TLS enabled for Artery, if {@code pekko-raft.tls} specifies the
-   * certificate files and {@code pekko-raft.tls.between-nodes} is on. The settings of {@code
-   * pekko-raft-tls.conf} are added, and take precedence over {@code config}. Otherwise the
-   * configuration is returned unchanged.
+   * certificate files and {@code pekko-raft.tls.between-nodes} is on. Otherwise returns the
+   * configuration unchanged. To enable TLS, this method adds the settings of {@code
+   * pekko-raft-tls.conf}, which take precedence over {@code config}.
    *
    * @throws IllegalArgumentException if the section {@code pekko-raft.tls} is invalid, or specifies
    *     an invalid file

@@ -68,7 +68,8 @@ public final class RestoreTarget {
 
   /**
    * Sets whether the event store will run on Pekko Cluster (true), or with one replica in a single
-   * actor system (false). A target with several directories is always a cluster.
+   * actor system (false). A target with several directories is a cluster by default, and the
+   * restore of an event store rejects the value false for such a target.
    */
   public RestoreTarget withCluster(boolean isCluster) {
     return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);

@@ -107,9 +107,10 @@ public class Health implements Extension {
   }
 
   /**
-   * Collects the explanations of the peers on this node. The result omits the groups of {@code
-   * ClusterRaft} that are waiting for other nodes to initialize their state machine. Such a group
-   * waits on all nodes at once, so including it would make all nodes fail the check.
+   * Asks the peers on this node for their problems. The result omits the groups of {@code
+   * ClusterRaft} that are still being bootstrapped, or whose state machine is initialized on too
+   * few nodes for a quorum. Such a group waits on all nodes at once, so including it would make all
+   * nodes fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)

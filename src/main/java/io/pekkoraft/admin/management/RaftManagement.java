@@ -63,8 +63,9 @@ public final class RaftManagement {
 
   /**
    * Returns the management routes, which the application can add to its own HTTP server under any
-   * path prefix. The library cannot determine who can reach that server, so the routes allow
-   * changes, and serve payloads and backups, only if an admin token is configured.
+   * path prefix. The library cannot determine who can reach that server. The routes therefore allow
+   * changes, and serve the application's data and backups, only if the secret token for admin
+   * requests is configured in {@code pekko-raft.http}.
    *
    * @throws IllegalArgumentException if a setting is invalid
    */

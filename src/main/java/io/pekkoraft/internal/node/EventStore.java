@@ -40,13 +40,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * one node.
  *
  * <p>The store's entities are divided among several Raft groups, the event groups. The main
- * components are the databases of this node's replicas of these groups, the writers (actors that
- * validate requests and propose them on a group's leader), and the client that routes each request
- * to the right node.
+ * components are the databases of this node's replicas of these groups, the writers, and the client
+ * that routes each request to the right node. A writer is an actor on the leader of an event group
+ * that validates requests and proposes their writes to the group.
  *
  * <p>{@link Node} creates this object after the {@link ClusterNode} and before the Raft peers
- * start, so that the writers see every election. The services that need running peers are in {@link
- * StoreMaintenance}. Thread-safe.
+ * start, so that the writers are notified of every election. The services that need running peers
+ * are in {@link StoreMaintenance}. Thread-safe.
  */
 public final class EventStore {
   private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
@@ -118,7 +118,7 @@ public final class EventStore {
     this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
     Health.get(system).require("wal", this::walProblems);
 
-    // 2. Start the components that track the leaders of the event groups.
+    // 2. Start the components that route and serve requests, and the logging of leader changes.
     keepBias(new HybridClock(LogicalClock.get(system), clock));
     this.writers =
         EventWriters.start(
@@ -144,8 +144,8 @@ public final class EventStore {
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 3. Start the services that a starting peer needs: the copying of a replica from another node,
-    // and the DurableWriteGate, which makes this node reject writes while the cluster is closed for
-    // a failover.
+    // and the DurableWriteGate. That gate makes this node reject writes while the cluster is
+    // closed, which means that another cluster is to take over or has taken over.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
@@ -165,10 +165,10 @@ public final class EventStore {
 
   /**
    * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. The clock
-   * supplies the offsets that order all writes to the event store. If existing offsets are far
-   * ahead of the real time, the clock adds a bias to the time, which it derives from the distance
-   * between the highest known offset and the time. On an idle node, that distance would shrink as
-   * time passes, so the periodic call advances the highest known offset.
+   * derives the offsets of writes (their positions in the order of all writes to the event store)
+   * from the time. If the highest known offset is far ahead of the time, the clock adds about that
+   * distance to the time, as a <em>bias</em>. On an idle node, the distance and the bias would
+   * shrink as time passes. The periodic call prevents this by advancing the highest known offset.
    */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(

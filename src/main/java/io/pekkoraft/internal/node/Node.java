@@ -78,8 +78,7 @@ public final class Node implements Extension {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
     }
 
-    // 2. Start the placement, which assigns replicas to nodes. A node in a Pekko Cluster rejects a
-    // data directory that was written without Pekko Cluster, and the reverse.
+    // 2. Start the placement, which assigns replicas to nodes.
     var setup =
         storeSettings
             .map(it -> it.placementSetup(replicas, environment))
@@ -90,8 +89,8 @@ public final class Node implements Extension {
             : new LocalPlacement(system, setup);
     this.cluster = new ClusterNode(system, placement);
 
-    // 3. Start the event store. It must exist before the peers start, so that it sees every
-    // election.
+    // 3. Start the event store. It must exist before the peers start, so that it is notified of
+    // every election.
     this.store = storeSettings.map(it -> new EventStore(system, it, placement, environment));
     if (environment.isReal && !config.hasPath(MIGRATING)) {
       DataDirectory.deleteMigrationProgress(DataDirectory.of(system));

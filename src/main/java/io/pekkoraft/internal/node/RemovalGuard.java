@@ -19,13 +19,14 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Prevents an operator's cleanup, which deletes many entities at once, from accidentally deleting
- * entities that the application still uses.
+ * Prevents an operator's cleanup, which deletes all entities whose persistence ids start with a
+ * prefix, from accidentally deleting entities that the application still uses.
  *
- * <p>The guard makes two checks: no node may run a Cluster Sharding region for an entity's type,
- * and no entity may have been written in the last hour. Neither check is sufficient alone. A
- * sharded type may be idle for days, and a persistent actor may run without Cluster Sharding or
- * under a different type name. Thread-safe.
+ * <p>The guard makes two checks on each entity that is to be deleted: no node may run a Cluster
+ * Sharding region for the entity's type, and the entity must not have been written in the last
+ * hour. Neither check is sufficient alone. A sharded type may be idle for days, and a persistent
+ * actor may run without Cluster Sharding, or in a region whose type name differs from the type in
+ * its persistence id. Thread-safe.
  */
 public final class RemovalGuard {
   private static final Duration MIN_IDLE = Duration.ofHours(1);

@@ -1,15 +1,18 @@
 package io.pekkoraft.internal.store;
 
 /**
- * A deletion marker, which records that an event has been removed from a slice. A projection that
- * had not yet reached the event's offset uses the marker to detect that it has missed an event. An
- * offset is the position of a write in the order of all writes to the event store.
+ * Records that deleted events of a slice have been physically removed from the database. A
+ * projection that has not reached {@code offset} uses the mark to detect that it can no longer read
+ * all its events. An offset is the position of a write in the order of all writes to the event
+ * store.
  *
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
  *     queries for one tag or one entity type
- * @param offset the offset of the deleted event
- * @param removedAt the offset at which the event's whole entity was removed by {@code
- *     delete-entity} or {@code erase}, or 0 if the event was deleted in another way
+ * @param offset the highest offset among the events for which this mark stands
+ * @param removedAt if the events were deleted by an {@link EventRequest.DeleteEntity} with {@code
+ *     isRemoval}, the offset of that deletion, and otherwise 0. Such a deletion, as made by the
+ *     operator commands {@code delete-entity} and {@code erase}, tells projections that start later
+ *     to ignore the entity
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
   /**

@@ -15,20 +15,20 @@ import java.util.Optional;
  *     newest snapshot or a new durable state, or is repaired
  * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
  *     deletion takes a sequence number of its own, as an event does; see {@link EventPage#erasedAt}
- * @param firstEvent the sequence number of the first stored event, or the highest sequence number
- *     plus one if there are no events
+ * @param firstEvent the sequence number of the first event that is not deleted, or the highest
+ *     sequence number plus one if there is no such event
  * @param snapshots the stored snapshots, newest first
  * @param writtenAt the latest timestamp among the entity's last event, its snapshots and its
  *     durable state, in milliseconds since 1970, or 0 if the entity has no such data
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
- * @param repairedAt the offset of the last repair or reset that invalidated earlier reads of the
- *     entity, or 0; see {@link EventRequest.Fenced}
- * @param lastOffsets for each {@link Feed} that contains one of the requested events (those in
- *     {@link EventRequest.Inspect#events}), the durable state or the state's tombstone, the highest
- *     offset of those entries. The key is the hash of the feed's {@code FeedTopic}
- * @param unreadTo 0 if all requested events were read. Otherwise, a size limit was reached, and the
- *     events up to this offset were not read. They are missing from {@code lastOffsets}, so the
- *     caller must assume that they may have any tag
+ * @param repairedAt the offset of the last repair or reset of sequence numbers that invalidated
+ *     earlier reads of the entity, or 0; see {@link EventRequest.Fenced}
+ * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
+ *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
+ *     EventRequest.Inspect#events}), and the durable state or the record of its deletion
+ * @param unreadTo 0 if all requested events were read. The events are read from the newest to the
+ *     oldest. If a size limit was reached, the events up to this offset are missing from {@code
+ *     lastOffsets}, so the caller must assume that they may have any tag
  * @param lastGap the highest sequence number in the requested range that has no event although an
  *     earlier event in the range exists, or 0 if no such number was found
  */

@@ -29,12 +29,14 @@ import org.apache.pekko.Done;
  * <ul>
  *   <li>An <em>offset</em> is the position of a write in the order of all writes to the store.
  *   <li>A {@link Feed} is the sequence of entries that one query reads in offset order, such as the
- *       events with one tag. A <em>topic</em> identifies the feeds to which a write may add
- *       entries.
- *   <li>A group's <em>watermark</em> is an offset up to which the group will commit no further
- *       writes.
+ *       events with one tag. A <em>topic</em> identifies a feed regardless of its range of slices.
+ *   <li>A group's <em>watermark</em> is an offset at or below which the group will commit no
+ *       further writes.
  *   <li>A <em>repair</em> is an administrative change of an entity's stored data, such as replacing
  *       an event.
+ *   <li>A <em>tombstone</em> is the record that remains of a deleted entity or durable state, and
+ *       preserves its sequence number or revision.
+ *   <li>A <em>migration</em> imports data from another journal or from an export.
  * </ul>
  *
  * @param <R> the type of the result
@@ -176,10 +178,7 @@ public sealed interface EventRequest<R> {
     long repairedAt();
   }
 
-  /**
-   * A write that is sent only by a migration, which imports data from another journal or from an
-   * export.
-   */
+  /** A write that is sent only by a migration. */
   sealed interface ImportWrite extends Insertion
       permits ImportRequests.ImportSlice, ImportRequests.ImportHead {}
 
@@ -213,10 +212,11 @@ public sealed interface EventRequest<R> {
     }
 
     /**
-     * Returns the offsets that this write stores for projection instances, provided that the write
-     * changes nothing else on which a {@link WaitingRead} depends. The writer then evaluates only
-     * those waiting reads again that wait for these offsets. If the write may change anything else,
-     * the result is empty, and the writer evaluates all waiting reads of the projection again.
+     * Returns the offsets that this write stores for projection instances (the parts of a
+     * projection, each with its own {@code ProjectionId} and offset). After the write, the writer
+     * reevaluates only the {@link WaitingRead}s that wait for these offsets. The result must be
+     * empty if the write may change anything else on which a waiting read depends. The writer then
+     * reevaluates all waiting reads of the projection.
      */
     default Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.empty();
@@ -506,11 +506,10 @@ public sealed interface EventRequest<R> {
    * @param keepsState true to keep a durable state that has the same persistence id
    * @param repairedAt see {@link Fenced#repairedAt}. If the value is not {@link #UNFENCED} and
    *     {@code keepsState} is false, the deletion itself counts as a repair
-   * @param isRemoval true if projections that start later ignore the entity, as they do after the
-   *     operator commands {@code delete-entity} and {@code erase}. If false, as when a cleanup
-   *     class deletes all events and snapshots like Pekko's {@code EventSourcedCleanup}, those
-   *     projections report the deleted events as a gap (events that were removed before the
-   *     projection read them)
+   * @param isRemoval true if projections that start later must ignore the entity, as after the
+   *     operator commands {@code delete-entity} and {@code erase}. If false, such projections
+   *     report the deleted events as a <em>gap</em>, which means that the events left the database
+   *     before the projection could read them
    */
   record DeleteEntity(
       String persistenceId,
@@ -696,15 +695,16 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Removes keys that an earlier deletion has hidden but not yet removed from the database. The
-   * writer submits this request on its own. The keys of deleted events are retained until the
-   * projections have processed those events, so a caller that waits for the removal sends this
-   * request repeatedly.
+   * Removes keys that an earlier deletion has hidden from readers but left in the database. The
+   * writer submits this request by itself after deletions, and a client can send it too. The
+   * request retains the keys of deleted events that projections still need (see {@link
+   * DeletionHolds}), so a client that waits until all keys are gone must send the request
+   * repeatedly.
    *
    * @param holds the positions of the projections, which determine the deleted events that must be
-   *     retained. If empty, the only group of a store reads the positions from its own data,
-   *     whereas one of several groups treats the positions as {@linkplain DeletionHolds#UNKNOWN
-   *     unknown}
+   *     retained. If this is empty and the store has a single event group, the group reads the
+   *     positions from its own data. If it is empty and the store has several groups, the positions
+   *     count as {@linkplain DeletionHolds#UNKNOWN unknown}
    */
   record Sweep(String persistenceId, Optional<DeletionHolds> holds)
       implements Housekeeping<SweepRequests.Swept> {
@@ -728,8 +728,9 @@ public sealed interface EventRequest<R> {
 
   /**
    * Stores a durable state, which may be larger than the size limit of a Raft command. The state's
-   * revision must directly follow the stored revision. The first revision must be 1, except in a
-   * migration. The request can be retried.
+   * revision must directly follow the stored revision, except that it may reuse the revision of a
+   * tombstone that the same actor system has written (Pekko 1.7 sometimes does that). The first
+   * revision must be 1, except in a migration. The request can be retried.
    *
    * @param importedOffset for a migration, the offset that the state had in the other store, as in
    *     {@link Append}, and otherwise 0
@@ -762,8 +763,8 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Replaces the durable state with a tombstone. The rules for revisions and retries are those of
-   * {@link SaveState}.
+   * Replaces the durable state with a tombstone. The revision must directly follow the stored
+   * revision. The request can be retried with the same {@code writeId}, which identifies the write.
    */
   record DeleteState(String persistenceId, long revision, long writeId, long repairedAt)
       implements Fenced<Done> {
@@ -818,7 +819,8 @@ public sealed interface EventRequest<R> {
    *
    * @param slice any slice of the group
    * @param presentMicros an upper bound for the current time
-   * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
+   * @param baselineStart the time at which the nodes started or their clocks last jumped; see
+   *     {@link ClusterClock.Moment#baselineStart}
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
@@ -833,25 +835,25 @@ public sealed interface EventRequest<R> {
    * Reads one page of a feed, which is the ordered sequence of entries that one query reads. The
    * page contains entries whose offsets are above {@code after} and at most {@code to}.
    *
-   * <p>If {@code to} is beyond the group's last offset, the read is linearizable, and the writer
-   * confirms its leadership with a quorum. Otherwise, no further entries can appear in the range,
-   * so no quorum is needed.
+   * <p>If {@code to} is beyond the group's last offset, the writer confirms its leadership with a
+   * quorum, so that the read is linearizable. Otherwise, no further entries can appear in the
+   * range, so no quorum is needed.
    *
    * @param slice any slice of the group
    * @param numbers the range of sequence numbers to read. It applies only to {@link
    *     Feed.Kind#EVENTS_BY_ID}
    * @param seen the offset from which the query has resumed. The request fails with a {@link
-   *     SequenceConflict} unless this offset was imported by a migration or belongs to the writes
-   *     that the group has committed and not lost. For example, the offset of a write that a
-   *     restore has discarded is rejected
+   *     SequenceConflict} if this offset is beyond the group's last offset or is known not to be
+   *     part of the group's history, for example because a restore has discarded its write. An
+   *     offset that a migration has imported is not checked
    * @param maxBytes the size limit of the page. Regardless of this limit, the first entry may have
    *     up to {@link FeedPage#MAX_BYTES} bytes
    * @param isForProjection true if the page includes deleted events that are retained for
-   *     projections, and reports a {@linkplain FeedPage#hasGap gap} if events have already been
-   *     removed
-   * @param removedTo for a projection, the offset up to which removed entities are ignored. An
-   *     entity is removed by a {@link DeleteEntity} with {@code isRemoval}. The page omits the
-   *     events of entities that were removed up to this offset, and does not report them as a gap
+   *     projections, and reports a {@linkplain FeedPage#hasGap gap} if deleted events are no longer
+   *     in the database
+   * @param removedTo for a projection, the offset up to which deletions by a {@link DeleteEntity}
+   *     with {@code isRemoval} hide an entity completely. The page omits the events of the entities
+   *     that were deleted in this way at or before this offset, and does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -910,10 +912,10 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads the progress of an event group, such as its last offset and its watermark (the offset up
-   * to which the group will commit no further writes), from the writer's memory. A node also uses
-   * this request as the long poll for all its live queries, in which case the reply includes the
-   * new entries for those queries.
+   * Reads the progress of an event group, such as its last offset and its watermark (the offset at
+   * or below which the group will commit no further writes), from the writer's memory. A node also
+   * uses this request as the long poll for all its live queries, in which case the reply includes
+   * the new entries for those queries.
    *
    * @param slice any slice of the group
    * @param after the offset after which writes are reported. The result lists the topics of those
@@ -924,7 +926,8 @@ public sealed interface EventRequest<R> {
    * @param waits true if the writer delays the reply for a limited time until the condition in
    *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
    *     that does not wait is linearizable
-   * @param subscriptions the feeds for which the result contains individual updates
+   * @param subscriptions the feeds for which the result reports individually whether they have
+   *     changed, and may include their new entries
    * @param isSelective true if only a write to one of the subscribed feeds ends the wait. The
    *     result then lists no topics
    */

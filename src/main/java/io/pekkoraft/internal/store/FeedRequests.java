@@ -8,16 +8,19 @@ import java.util.Optional;
 
 /**
  * The requests with which the consumer of a {@link Feed} finds out which entries it still has to
- * read, where an event is located, and which events were removed before the consumer read them. A
- * feed is the sequence of entries that one query reads, ordered by offset (the position of a write
- * in the order of all writes). Projections are the only users of these requests. They are
- * nevertheless part of the store, because they read only the store's own data about events.
+ * read, where an event is located, and which of its unread events are no longer stored. A feed is
+ * the sequence of entries that one query reads, ordered by offset (the position of a write in the
+ * order of all writes). Projections are the only users of these requests. They are nevertheless
+ * part of the store, because they read only the store's own data about events.
  *
- * <p>The store removes events in two steps. A deletion only hides the events, and a background
- * <em>sweep</em> later removes their keys. If events are swept before a projection has read them,
- * the projection has a <em>gap</em>. A <em>removal</em> is the deletion of a whole entity by the
- * command {@code delete-entity} or {@code erase}. A projection that starts after a removal ignores
- * the entity, so the removal is not a gap for that projection.
+ * <p>The store deletes events in two steps. A deletion only hides the events, and a background
+ * <em>sweep</em> later drops their keys from the database. If events are swept before a projection
+ * has read them, the projection has a <em>gap</em>.
+ *
+ * <p>A <em>removal</em> is one kind of deletion. It deletes a whole entity, as the commands {@code
+ * delete-entity} and {@code erase} do, and has an offset like any other write. A projection that
+ * starts after a removal ignores the entity, so the entity's swept events are not a gap for that
+ * projection.
  */
 public final class FeedRequests {
   private FeedRequests() {}
@@ -44,6 +47,7 @@ public final class FeedRequests {
    *
    * @param slice any slice of the group to ask
    * @param after the lower bound for the offset of the removal, exclusive
+   * @param upTo the upper bound for the offset of the removal, inclusive
    */
   public record FindSharedRemoval(int slice, Feed tag, List<Feed> otherTags, long after, long upTo)
       implements GroupRead<Boolean> {
@@ -99,14 +103,14 @@ public final class FeedRequests {
 
   /**
    * Describes the events of a feed that a projection still has to read. If any of these events has
-   * been swept (physically removed after its deletion), the projection has a gap.
+   * been swept, the projection has a gap.
    *
    * @param after the offset up to which the projection has processed the events
    * @param acceptedTo the offset up to which the application or an operator has accepted that
    *     events are missing. The acceptance does not cover the events of an entity that was removed
    *     as a whole after this offset, even if the events themselves have lower offsets
-   * @param removedTo the projection ignores all entities that were removed as a whole at or before
-   *     this offset
+   * @param removedTo the offset up to which the projection ignores removals. It does not need the
+   *     events of an entity that was removed at or before this offset
    */
   public record NeededEvents(Feed feed, long after, long acceptedTo, long removedTo) {
     /**

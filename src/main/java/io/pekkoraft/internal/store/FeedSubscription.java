@@ -5,22 +5,25 @@ import java.util.Optional;
 
 /**
  * Identifies the feed of one live query in an {@link EventRequest.Watch}. A feed is the sequence of
- * entries that a query reads, such as the events with one tag. A watch is the long poll with which
- * a node waits for new writes. It is answered by the <em>writer</em>, the actor that serves the
- * requests of an event group (a Raft group that stores some of the slices) on the leader's node.
+ * entries that a query reads, such as the events with one tag. The entries are ordered by offset,
+ * which is the position of a write in the order of all writes. A watch is the long poll with which
+ * a node waits for writes after a given offset. It is answered by the <em>writer</em>, the actor
+ * that serves the requests of an event group (a Raft group that stores some of the slices) on the
+ * leader's node.
  *
  * <p>Without subscriptions, the writer would answer the watch after every write, and the query
  * would need a second request to fetch its events. With a subscription, a query for the slices 0 to
- * 511 is not woken by an event in slice 700, and it receives an event in slice 300 directly in the
- * reply.
+ * 511 is not woken by an event in slice 700, and it can receive an event in slice 300 directly in
+ * the reply.
  *
  * @param topic the hash of the feed's {@code FeedTopic}, which identifies the kind and name of the
  *     feed
  * @param maxSlice the last slice of the feed, inclusive
- * @param fetch the request that the query would send after a write to its feed. The writer executes
- *     this request when it answers the watch. The reply to the watch reports the group's last
- *     offset, and the resulting page includes no entries above that offset. The value is empty if
- *     the query is unlikely to use the resulting page, for example because it is still catching up
+ * @param fetch the request that the query would send after a write to its feed. If the feed has
+ *     changed, the writer may execute this request when it answers the watch. The resulting page
+ *     includes no entries above the last offset that the same reply reports for the group. The
+ *     value is empty if the query is unlikely to use the resulting page, for example because it is
+ *     still catching up
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {

@@ -5,8 +5,10 @@ import java.util.Optional;
 
 /**
  * The reply of an event group (a Raft group that stores a share of the event store's entities) to a
- * reader that asks whether there are new events ({@link EventRequest.Watch}). It comes from the
- * group's <em>writer</em>, the actor that serves requests on the leader's node.
+ * <em>watch</em> ({@link EventRequest.Watch}), with which a reader asks whether there are new
+ * events. It comes from the group's <em>writer</em>, the actor that serves requests on the leader's
+ * node. A watch may have {@linkplain FeedSubscription subscriptions}, each of which names the
+ * <em>feed</em> (the sequence of entries) that one query reads.
  *
  * <p>A query merges the events of all groups by offset (the position of a write in the order of all
  * writes), so it must also know which offsets can no longer appear. The <em>watermark</em> provides
@@ -19,15 +21,16 @@ import java.util.Optional;
  *     through Raft. A replica that has applied this batch contains all writes up to {@code
  *     lastOffset}
  * @param boundary an offset at which a finite query can stop without delivering only some of the
- *     events of an atomic write. It is equal to or shortly after {@link
- *     EventRequest.Watch#atLeast}, the offset for which the reader has waited, and is valid once
- *     the watermark has reached that offset
+ *     events of an atomic write. It is at or above {@link EventRequest.Watch#atLeast}, the offset
+ *     for which the reader has waited, and is valid once the watermark has reached {@code atLeast}
  * @param topics the hashes of the tags, entity types and persistence ids that were written after
- *     the reader's offset, so that only the affected queries need to fetch. It is absent if the
- *     writer no longer remembers these writes, in which case all queries must fetch. It is also
- *     absent in the reply to a selective watch, which waits only for its subscribed feeds
- * @param updates one update for each subscription of the watch, in the order of the subscriptions.
- *     If the list is empty, {@code topics} also applies to the subscribed feeds
+ *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. It is
+ *     absent if the writer no longer remembers these writes, in which case all queries must fetch.
+ *     It is also absent in the reply to a selective watch, which waits only for its subscribed
+ *     feeds
+ * @param updates either one update for each subscription of the watch, in the order of the
+ *     subscriptions, or an empty list. If the list is empty, {@code topics} also applies to the
+ *     subscribed feeds
  */
 public record GroupProgress(
     long watermark,

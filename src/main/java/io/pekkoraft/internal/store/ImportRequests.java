@@ -20,19 +20,21 @@ public final class ImportRequests {
    * event store from which an export was taken. An offset is the position of a write in the order
    * of all writes to the event store. Queries and projections can then resume from the offsets that
    * they had reached in the source store. The request must be sent before any event or durable
-   * state that keeps its offset from the source store.
+   * state that keeps its offset from the source store, because the store rejects an imported offset
+   * that is ahead of its own offsets.
    *
    * @param lastOffset the last offset of the source store. Queries may resume from offsets up to
    *     this value, and all later writes are assigned higher offsets, regardless of the clocks
-   * @param deletionMarks the records of events of this slice that the source store has removed.
-   *     They are added to the existing records
-   * @param refusedOffsets the offsets of this slice from which the source store has rejected
-   *     queries, because it had lost the writes with those offsets
+   * @param deletionMarks the {@link DeletionMark}s of this slice in the source store, from which a
+   *     projection learns that events were removed before it read them. They are added to the
+   *     existing marks
+   * @param refusedOffsets the offsets of this slice from which the source store has refused to
+   *     resume a query, because they were not part of its history. This store refuses them as well
    * @param gapSet a number that identifies the complete list of {@code gaps} of this slice, because
    *     that list may be spread over several requests. Gaps that were stored with a different
    *     number, for example by an earlier import, no longer apply
-   * @param gaps ranges of offsets that the source store has not assigned to any write of this
-   *     slice. A query that resumes from such an offset is rejected. The ranges do not overlap
+   * @param gaps ranges of offsets that belong to no write of this slice in the source store. A
+   *     query that resumes from such an offset is rejected. The ranges do not overlap
    */
   public record ImportSlice(
       int slice,

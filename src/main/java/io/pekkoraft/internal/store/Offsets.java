@@ -83,7 +83,8 @@ public final class Offsets {
    * Returns the offset after which a new store starts to assign offsets if it has imported an
    * export that ends at {@code exportedTo}. The old store may have kept running after the export,
    * and a projection may have stored one of its later offsets. The new store therefore skips the
-   * offsets of the following 30 days, so that it can recognize and reject such an offset.
+   * offsets of the following 30 days, so that it can recognize and reject such an offset. If {@code
+   * exportedTo} is below {@link #IMPORT_LIMIT}, it contains no time, and is returned unchanged.
    */
   public static long reservedAfter(long exportedTo) {
     return isImported(exportedTo)
@@ -145,18 +146,19 @@ public final class Offsets {
   }
 
   /**
-   * Returns true if an imported write of the persistence id may keep this offset. The offset must
-   * be positive, and must either come from another journal or contain the slice of the id, as it
-   * does if an event store assigned it to that id.
+   * Returns true if a write that a migration copies for the persistence id may keep this offset.
+   * The offset must be positive, and must either be below {@link #IMPORT_LIMIT} or contain the
+   * slice of the id, as it does if an event store assigned it to that id.
    */
   public static boolean isImportable(long offset, String persistenceId) {
     return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));
   }
 
   /**
-   * Returns {@code imported} after checking that it is below the offset that the group has assigned
-   * to the write. Queries read only up to the last offset that the group has assigned, so they
-   * would miss an entry with a higher offset.
+   * Returns {@code imported}, the original offset that a migrated write keeps, after checking that
+   * it is below {@code assigned}, the offset that the group has reserved for the write. Queries
+   * read only up to the last offset that the group has assigned, so they would miss an entry with a
+   * higher offset.
    *
    * @throws SequenceConflict if {@code imported} is not below {@code assigned}
    */

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.store;
 
 /**
- * Signals that a request to the event store was based on an outdated sequence number or revision,
- * typically because another actor or a tool has changed or deleted the entity in the meantime. The
- * request had no effect.
+ * Signals that the event store has rejected a request because it conflicts with the current state
+ * of the store. Typically, the request was based on an outdated sequence number or revision,
+ * because another actor or a tool has changed or deleted the entity in the meantime.
  */
 public final class SequenceConflict extends RuntimeException {
   public SequenceConflict(String message) {

@@ -29,7 +29,7 @@ public enum SizeLimit {
    * single Raft command.
    */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
-  /** The limit for any request that is sent between nodes. */
+  /** The limit for any request or reply that is sent between nodes. */
   REQUEST(73, "A write", "Persist less at once.");
 
   /**

@@ -5,8 +5,9 @@ import java.util.List;
 
 /**
  * The entries that a projection still has to process in the feeds that it reads, up to a
- * <em>target</em> offset. A {@link Feed} is the sequence of entries of one query, and a {@link
- * Position} is the offset that the projection has reached in a feed.
+ * <em>target</em> offset. An offset is the position of a write in the order of all writes to the
+ * event store. A {@link Feed} is the sequence of entries of one query, and a {@link Position} is
+ * the offset that the projection has reached in a feed.
  *
  * <p>Comparing the projection's offset with the last offset of the store does not show whether the
  * projection is behind. For example, if the last event with a tag has the offset 80, the projection
@@ -16,7 +17,7 @@ import java.util.List;
  *
  * @param end the highest offset of the groups that were asked. If the target was {@link #NOW}, this
  *     offset covers all writes that were acknowledged before the call, so later calls can use it as
- *     a fixed target
+ *     a fixed target. This is not guaranteed if the call allowed stale reads
  * @param waiting for each position that is behind, the first unprocessed entry in each group
  */
 public record SourceBacklog(long end, List<Waiting> waiting) {
@@ -28,8 +29,9 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
    * position.
    *
    * @param timestamp the time at which the entry was written, in milliseconds since 1970. It is 0
-   *     if the time is unknown, or if the search stopped early. The search stops early after it has
-   *     passed too many index entries of slices outside the feed's range
+   *     if the time is unknown, or if the search stopped before it found an entry, in which case
+   *     the position counts as behind. The search stops early after it has passed too many deleted
+   *     keys, or too many index entries of slices outside the feed's range
    * @param lastOffset an offset that the position must reach before it can be up to date, unless
    *     entries are removed. It is the offset of the last entry up to the target, or a lower offset
    *     if the search stopped early

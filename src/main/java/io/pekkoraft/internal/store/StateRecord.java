@@ -17,10 +17,10 @@ import java.util.Optional;
 public record StateRecord(
     long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
   /**
-   * The write id of an administrative write, such as a deletion by a cleanup tool. The store
-   * normally accepts a state with the same revision as a deletion from the same actor system,
-   * because Pekko can reuse that revision for the next command. A deletion that has this write id
-   * cannot be overwritten in that way.
+   * The write id of an administrative write, such as a deletion by a cleanup tool. Normally, the
+   * store lets an actor system overwrite its own deletion with a state that has the same revision,
+   * because Pekko can reuse the revision of a deletion for the next command. A deletion that has
+   * this write id cannot be overwritten in that way.
    */
   public static final long ADMIN_WRITE_ID = 0;
 

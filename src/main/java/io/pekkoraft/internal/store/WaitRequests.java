@@ -7,12 +7,14 @@ import java.util.Optional;
 
 /**
  * The types that support readers which wait for a view to catch up. A view is a read model that a
- * projection maintains in the event store.
+ * projection maintains in the event store. Each instance of the projection stores its progress as
+ * an <em>offset</em>, which is the position of a write in the order of all writes to the event
+ * store.
  *
- * <p>The <em>writer</em>, which is the actor that serves the requests of an event group on the
- * leader's node, holds the request of such a reader until it can be answered. The writer does not
- * know the rules of views, so these types give it just enough information to decide when to
- * evaluate a request again. See {@link EventRequest.WaitingRead}.
+ * <p>The <em>writer</em>, which is the actor that serves the requests of an event group (one of the
+ * event store's Raft groups) on the leader's node, holds the request of such a reader until it can
+ * be answered. The writer does not know the rules of views, so these types give it just enough
+ * information to decide when to evaluate a request again. See {@link EventRequest.WaitingRead}.
  */
 public final class WaitRequests {
   private WaitRequests() {}

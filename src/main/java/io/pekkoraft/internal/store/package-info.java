@@ -5,8 +5,9 @@
  * proposes their changes). All Pekko Persistence plugins of this library use these requests, and
  * therefore share one data format.
  *
- * <p>Projections also keep their state in the store, but they are a layer above it. The store
- * defines only the request family {@code EventRequest.ProjectionRequest}. The individual kinds of
- * projection requests are handled by {@code ProjectionDecider} and {@code ProjectionProtocol}.
+ * <p>Projections also keep their state in the store, but they are a layer above it. For them, the
+ * store defines only the interface {@code EventRequest.ProjectionRequest} and a few subinterfaces.
+ * The individual kinds of projection requests are handled by {@code ProjectionDecider} and {@code
+ * ProjectionProtocol}.
  */
 package io.pekkoraft.internal.store;

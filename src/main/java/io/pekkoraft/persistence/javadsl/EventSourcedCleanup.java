@@ -21,17 +21,19 @@ import org.apache.pekko.persistence.SnapshotMetadata;
  * new EventSourcedCleanup(system).deleteAll("Cart|17", false);
  * }</pre>
  *
- * <p>Stop an actor before you delete data that it needs. This class does not check whether an
- * entity can still recover after the deletion, or whether a projection still needs the data. The
- * command {@code ctl cleanup} of the command-line tool does make such checks.
+ * Stop an actor before you delete data that it needs. This class does not check whether an entity
+ * can still recover after the deletion, or whether a projection still needs the data. The command
+ * {@code ctl cleanup} of the command-line tool does make such checks.
  *
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
- * repeat.
+ * repeat. The reset follows the deletion, and waits until the projections have processed the
+ * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
+ * operation fails with an {@link IllegalStateException}, and the data stays deleted.
  *
- * <p>This class is thread-safe. Each change is recorded in the audit log. An operation fails if the
- * event store does not answer within {@code pekko-raft.persistence.timeout}, and may then be
- * retried.
+ * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
+ * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code
+ * pekko-raft.persistence.timeout}, and may then be retried.
  */
 @ApiMayChange
 public final class EventSourcedCleanup {
@@ -170,7 +172,8 @@ public final class EventSourcedCleanup {
 
   /**
    * Deletes all events and snapshots of a persistence id atomically. A durable state with the same
-   * id is kept. Unless there is such a state, queries for persistence ids no longer list the id.
+   * id is kept. If the id has never had a durable state, queries for persistence ids no longer list
+   * the id.
    *
    * <p>The deletion consumes one sequence number, so the next write of an actor that is still
    * running fails.

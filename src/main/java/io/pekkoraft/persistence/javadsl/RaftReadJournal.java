@@ -55,8 +55,9 @@ public interface RaftReadJournal
         EventTimestampQuery,
         LoadEventQuery {
   /**
-   * Returns the highest sequence number of a persistence id, or empty if the id has no sequence
-   * number. With Pekko 1.2 or later, the read journal also implements {@code
+   * Returns the highest sequence number of a persistence id, or empty if no event has been written
+   * for the id, if its sequence numbers have been reset, or if the whole entity has been deleted.
+   * With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String persistenceId);

@@ -17,17 +17,19 @@ import scala.jdk.javaapi.CollectionConverters;
  * new DurableStateCleanup(system).deleteState("Cart|17", resetRevisionNumber = false)
  * }</pre>
  *
- * <p>Stop an actor before you delete data that it needs. This class does not check whether an
- * entity can still recover after the deletion, or whether a projection still needs the data. The
- * command {@code ctl cleanup} of the command-line tool does make such checks.
+ * Stop an actor before you delete data that it needs. This class does not check whether an entity
+ * can still recover after the deletion, or whether a projection still needs the data. The command
+ * {@code ctl cleanup} of the command-line tool does make such checks.
  *
  * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
- * repeat.
+ * repeat. The reset follows the deletion, and waits until the projections have processed the
+ * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
+ * operation fails with an {@link IllegalStateException}, and the data stays deleted.
  *
- * <p>This class is thread-safe. Each change is recorded in the audit log. An operation fails if the
- * event store does not answer within {@code pekko-raft.persistence.timeout}, and may then be
- * retried.
+ * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
+ * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code
+ * pekko-raft.persistence.timeout}, and may then be retried.
  */
 @ApiMayChange
 public final class DurableStateCleanup {

@@ -45,7 +45,8 @@ public interface RaftReadJournal
         LoadEventQuery {
   /**
    * Returns the highest sequence number of a persistence id as a {@code Long}, or {@code None} if
-   * the id has no sequence number. With Pekko 1.2 or later, the read journal also implements {@code
+   * no event has been written for the id, if its sequence numbers have been reset, or if the whole
+   * entity has been deleted. With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   Future<Option<Object>> currentLastSequenceNumberByPersistenceId(String persistenceId);

@@ -58,7 +58,7 @@ public final class RaftProjection {
   /**
    * Creates a projection that fills a view. The changed rows and the offset are stored in the same
    * commit, so each envelope takes effect exactly once, even if a node crashes or two instances
-   * with the same id run at the same time. Instances with different keys may change the same rows.
+   * with the same id run at the same time. Instances with different ids may change the same rows.
    * Pending envelopes are committed together automatically, so you do not need to group them.
    *
    * @param projectionId the id of the instance. Its name must be the name of the view, or the
@@ -185,11 +185,11 @@ public final class RaftProjection {
    *
    * <p>The result of {@code offset} is stored immediately, even if it is empty, so the old table is
    * needed only for the first start. The initial offset does not apply after a rebuild (in which
-   * the projection processes all events again) or {@code clearOffset}. The instance then starts
-   * with the first envelope. It also does not apply to slices that the instance takes over from
-   * another instance, which continue from that instance's offset. A view that starts after an
-   * initial offset has missed the earlier events, so the projection's status reports it as
-   * incomplete.
+   * the projection processes all events again) or after Pekko's {@code
+   * ProjectionManagement.clearOffset}. The instance then starts with the first envelope. The
+   * initial offset also does not apply to slices that the instance takes over from another
+   * instance, which continue from that instance's offset. A view that starts after an initial
+   * offset has missed the earlier events, so the projection's status reports it as incomplete.
    *
    * @param offset a function that looks up the initial offset. It is no longer called once its
    *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
@@ -203,14 +203,15 @@ public final class RaftProjection {
 
   /**
    * Wraps a source so that the projection starts even if events of the source have already been
-   * deleted. Such missing events are called a <em>gap</em>. Without this wrapper, an instance with
-   * a gap fails when it starts, because its result would otherwise be incomplete without anyone
-   * noticing.
+   * deleted and can no longer be read. Such missing events are called a <em>gap</em>. Without this
+   * wrapper, an instance fails if it finds a gap when the projection first starts to read the
+   * source, because its result would otherwise be incomplete without anyone noticing.
    *
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
    * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised. Entities that
    * were removed with {@code ctl delete-entity} or {@code ctl erase} of the command-line tool
-   * before the projection started do not count as a gap.
+   * before the projection started do not count as a gap, unless the projection has an {@linkplain
+   * #withInitialOffset initial offset}, or has no view and is being rebuilt.
    *
    * @return a source provider to pass to the factory methods of this class
    */

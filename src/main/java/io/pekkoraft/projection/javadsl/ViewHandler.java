@@ -5,12 +5,12 @@ package io.pekkoraft.projection.javadsl;
  * store) for one envelope. The changes are committed exactly once, together with the envelope's
  * offset.
  *
- * <p><b>The handler itself runs more than once for an envelope,</b> like the function in a
- * compare-and-set loop. It runs first to discover which rows it reads, and it runs again if another
- * instance of the projection (for example, the instance for another tag or range of slices) has
- * changed those rows. The handler must therefore depend only on its arguments, and have no side
- * effects. To send messages or call services, use a projection {@linkplain
- * RaftProjection#atLeastOnce without a view}.
+ * <p><b>The handler itself usually runs more than once for an envelope,</b> like the function in a
+ * compare-and-set loop. It runs first to discover which rows it reads, and runs again when those
+ * rows have been loaded. It also runs again if another instance of the projection (for example, the
+ * instance for another tag or range of slices) has changed those rows. The handler must therefore
+ * depend only on its arguments, and have no side effects. To send messages or call services, use a
+ * projection {@linkplain RaftProjection#atLeastOnce without a view}.
  *
  * @param <E> the type of the envelopes
  * @param <R> the type of the rows

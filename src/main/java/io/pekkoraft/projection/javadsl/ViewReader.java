@@ -42,21 +42,23 @@ import org.apache.pekko.stream.javadsl.Source;
  * <ul>
  *   <li>A row cannot be deserialized.
  *   <li>The queried index is still being filled from the existing rows.
+ *   <li>The stored table has other key types than the reader's declaration of the table.
  *   <li>An instance of the projection was not allowed to start, because events of its source had
  *       been deleted.
- *   <li>The view is dropped during the read.
+ *   <li>An operator drops (deletes) the projection and its view during the read.
  * </ul>
  *
- * <p><b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The
- * first part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows.
- * Each part reflects the view at one instant, but the projection may commit between two parts:
+ * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
+ * part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows. Each
+ * part reflects the view at one instant, but the projection may commit between two parts:
  *
  * <ul>
  *   <li>A row that does not change during the read is delivered exactly once.
  *   <li>A row whose indexed value changes may be delivered at both its old and its new position, or
  *       at neither.
- *   <li>A change that is too large for one Raft command is seen either completely or not at all, by
- *       all methods except {@link #stream}. Reads wait while such a change is applied.
+ *   <li>If the handler's changes for one envelope are too large for one Raft command, all methods
+ *       except {@link #stream} see either all or none of these changes. Reads wait while such
+ *       changes are applied.
  *   <li>If a rebuild of the view (in which the projection processes all events again) completes and
  *       replaces the rows, the next part or page contains the new rows.
  * </ul>
@@ -96,9 +98,9 @@ public final class ViewReader<R> {
 
   /**
    * Waits until the view includes an event, so that all reads that start afterward, on any node,
-   * see the effect of the event. The method also waits for the entity's earlier events in all
-   * sources that the view has started to read. An event that the source or the handler ignores
-   * counts as included. Canceling the result stops the wait.
+   * see the effect of the event. The method also waits for the entity's earlier events under each
+   * tag or entity type that the projection has started to read. An event that the source or the
+   * handler ignores counts as included. Canceling the result stops the wait.
    *
    * <p>The result fails with one of these exceptions:
    *
@@ -110,9 +112,13 @@ public final class ViewReader<R> {
    *       number.
    *   <li>{@link RaftException.Overloaded} if 4096 readers are already waiting on the node that
    *       leads the view's Raft group.
-   *   <li>An {@link IllegalStateException} if the projection may have skipped or missed the event
-   *       or an earlier event of the entity, if the event is deleted and the view reads only by
-   *       tags, or if the view's source is not this event store.
+   *   <li>An {@link IllegalStateException} if the projection may have passed the event, or an
+   *       earlier event of the entity, without processing it. That happens, for example, if the
+   *       event was skipped after a failure of the handler, or was deleted before the projection
+   *       could read it.
+   *   <li>An {@link IllegalStateException} if the view reads only by tags and the event is no
+   *       longer stored, so that its tags are unknown.
+   *   <li>An {@link IllegalStateException} if the view's source is not this event store.
    * </ul>
    *
    * @param sequenceNr the sequence number of a stored event, at least 1. An entity can obtain it
@@ -127,10 +133,11 @@ public final class ViewReader<R> {
 
   /**
    * Waits until the view includes all events or durable states of its source that were acknowledged
-   * before this call. The wait ignores events that the projection has skipped, and deleted events
-   * whose loss has been accepted (see {@link RaftProjection#acceptingGap}). The method contacts
-   * each Raft group of the event store, and waits for the slowest instance of the projection.
-   * Canceling the result stops the wait.
+   * before this call. The wait ignores events that the projection has skipped (passed without
+   * processing them, for example after a failure of the handler), and deleted events whose loss has
+   * been accepted (see {@link RaftProjection#acceptingGap}). The method contacts each Raft group of
+   * the event store, and waits for the slowest instance of the projection. Canceling the result
+   * stops the wait.
    *
    * @param sources the tags or entity types that the view reads, at least one. The event store
    *     learns of a projection instance only when the instance starts, so the wait continues until
@@ -139,7 +146,8 @@ public final class ViewReader<R> {
    * @return a stage that completes when the view has caught up. It fails with a {@link
    *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires,
    *     and with an {@link IllegalStateException} if the view is incomplete (for example, because
-   *     it has missed events) or its source is not this event store
+   *     events were deleted before the projection could read them) or its source is not this event
+   *     store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {
@@ -158,7 +166,8 @@ public final class ViewReader<R> {
 
   /**
    * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
-   * omitted from the map. The method sends one request for about every 128 KiB of rows.
+   * omitted from the map. The method sends one request for about every 128 KiB of rows, with at
+   * most 2048 keys in a request.
    *
    * @param keys up to 10,000 {@code String}s or {@code ViewKey}s
    * @throws IllegalArgumentException if there are more than 10,000 distinct keys

@@ -2,8 +2,8 @@ package io.pekkoraft.projection.scaladsl;
 
 /**
  * The function with which a projection updates the rows of its view (a read model in the event
- * store) for one envelope. The handler runs more than once for an envelope, so it must have no side
- * effects. See {@link io.pekkoraft.projection.javadsl.ViewHandler} for details.
+ * store) for one envelope. The handler usually runs more than once for an envelope, so it must have
+ * no side effects. See {@link io.pekkoraft.projection.javadsl.ViewHandler} for details.
  *
  * @param <E> the type of the envelopes
  * @param <R> the type of the rows

@@ -92,8 +92,8 @@ public final class Backups {
 
   /**
    * Writes a backup to a directory on this node, while the cluster keeps running. At the start of
-   * the backup, writes to the event store are paused for one or two network round trips, and for at
-   * most 0.8 seconds at a time.
+   * the backup, writes to the event store are paused for one or two network round trips. A single
+   * pause never lasts longer than 0.8 seconds.
    *
    * @param directory the target directory, which must be empty or not exist yet
    * @param bytesPerSecond the bandwidth limit, at least 1 MiB/s
@@ -123,8 +123,9 @@ public final class Backups {
   /**
    * Returns the last complete backup of the cluster, regardless of which node or command created
    * it. This method does not block. If this node was down or unreachable when the backup was made,
-   * it learns of the backup from the other nodes shortly after a call of this method. The result
-   * does not indicate whether the backup's files still exist or are intact.
+   * this call may not return that backup yet. The node learns of the backup from the other nodes
+   * shortly after the call. The result does not indicate whether the backup's files still exist or
+   * are intact.
    */
   public Optional<BackupInfo> last() {
     return node.last();

@@ -150,9 +150,10 @@ public final class ProjectionAdmin {
    * StoredEntities#erase erased} before the rebuild, and such deletions do not require {@code
    * force}.
    *
-   * <p>In two cases, readers switch only when you call {@link #finishRebuild}. The first is a view
-   * whose source is not this event store, such as Kafka. Its old rows are also not updated during
-   * the rebuild. The second is a view whose source changes from tags to slices.
+   * <p>In some cases, readers switch only when you call {@link #finishRebuild}: if the source of
+   * the old or the new rows is external, such as Kafka, if the source changes from tags to slices,
+   * or if the rebuild itself has missed events. Old rows that have an external source are not
+   * updated during the rebuild.
    *
    * <p>For a projection without a view, the offsets are discarded immediately, and the handler
    * repeats all its side effects.
@@ -445,9 +446,10 @@ public final class ProjectionAdmin {
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the offset of the event, as reported in the instance's {@link
    *     ProjectionStatus.Failure}
-   * @return a stage that completes when the skip is stored. It fails with an {@link
-   *     IllegalStateException} if the instance is not failing on this event, for example because it
-   *     is paused
+   * @return a stage that completes when the instance has skipped the event, now or earlier. It
+   *     fails with an {@link IllegalStateException} if the instance is not failing on this event,
+   *     for example because it is paused, or if the instance does not skip the event within {@code
+   *     pekko-raft.client.timeout}
    */
   public CompletionStage<Done> skip(String name, String instance, String offset) {
     return forCaller(
@@ -473,7 +475,7 @@ public final class ProjectionAdmin {
    * @return a stage that fails with an {@link IllegalStateException} if the instance is not paused,
    *     if its source is not this event store, or if it fills a view and {@code force} is false.
    *     The stage fails with an {@link IllegalArgumentException} if the offset is negative, is
-   *     beyond the end of the store, or moves the instance forward without passing any event
+   *     beyond the end of the store, or moves the instance forward but stops before its next event
    */
   public CompletionStage<Done> setOffset(String name, String instance, long offset, boolean force) {
     return forCaller(moveOf(name, instance, force).thenCompose(move -> move.toOffset(offset)));

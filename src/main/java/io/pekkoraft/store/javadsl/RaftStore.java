@@ -90,17 +90,19 @@ public final class RaftStore implements Extension {
   }
 
   /**
-   * Physically removes all deleted payloads from the files of all nodes now. Without this call, the
-   * payloads are removed within {@code pekko-raft.event-store.erase-within}. Earlier backups and
-   * the archive (the continuous backup) still contain the payloads.
+   * Physically removes the payloads of all deleted data, such as events, snapshots and durable
+   * states, from the files of all nodes now. Without this call, the payloads are removed within
+   * {@code pekko-raft.event-store.erase-within}. Earlier backups and the archive (the continuous
+   * backup) still contain the payloads.
    *
    * <p>The erasure first waits for each projection that has not yet processed deleted events, for
    * at most half of {@code erase-within}. The nodes log which projections they are waiting for. In
    * contrast, {@link StoredEntities#erase} waits only for the events of one entity.
    *
-   * <p>If a view has skipped or missed a deleted event, the erasure waits without a time limit
-   * until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events, and the nodes
-   * log the reason. You should therefore apply a timeout to the result.
+   * <p>If the projection of a view (a read model) has passed a deleted event without processing it,
+   * the view may still have rows that this event would have deleted. The erasure then waits without
+   * a time limit until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events,
+   * and the nodes log the reason. You should therefore apply a timeout to the result.
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or
@@ -120,7 +122,8 @@ public final class RaftStore implements Extension {
 
   /**
    * Returns the API that lists, deletes and erases stored entities by persistence id. It operates
-   * on the default namespace. Use {@link StoredEntities#inNamespace} to select another namespace.
+   * on the default namespace. A namespace separates the persistence ids of one tenant from those of
+   * other tenants. Use {@link StoredEntities#inNamespace} to select another namespace.
    */
   public StoredEntities storedEntities() {
     return new StoredEntities(system, Namespace.DEFAULT);

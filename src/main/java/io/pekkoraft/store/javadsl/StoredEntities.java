@@ -96,8 +96,8 @@ public final class StoredEntities {
    * maintain) that were derived from the entity.
    *
    * <p>Existing projections still receive the deleted events that they have not processed yet, for
-   * at most half of {@code erase-within}. A projection that starts later, or a later {@linkplain
-   * ProjectionAdmin#rebuild rebuild} of a view, ignores the entity.
+   * at most half of {@code erase-within}. A projection that starts later without an initial offset,
+   * or a later {@linkplain ProjectionAdmin#rebuild rebuild} of a view, ignores the entity.
    *
    * @return a stage that completes with true if the entity existed. It fails with {@link
    *     Overloaded} if the entity keeps being written concurrently
@@ -111,12 +111,13 @@ public final class StoredEntities {
    * #delete deletes} the entity, waits until each projection has processed all the entity's events,
    * and then removes the deleted data from the files of all nodes. If the entity's last event makes
    * the projection handlers delete the entity's rows from their views, those rows are therefore
-   * erased too. Earlier backups and the archive (the continuous backup) still contain the data. It
-   * is safe to repeat the call.
+   * erased too. Rows that no handler deletes remain in the views. Earlier backups and the archive
+   * (the continuous backup) still contain the data. It is safe to repeat the call.
    *
-   * <p>The call does not succeed while a view may still contain rows of the entity, for example
-   * because the view has skipped or missed one of the entity's events. In that case the call waits
-   * until the view is rebuilt.
+   * <p>If the projection of a view may have passed one of the entity's events without processing
+   * it, for example because it skipped the event after a failure, the handler may not have deleted
+   * the entity's rows. In that case the call waits until the view is {@linkplain
+   * ProjectionAdmin#rebuild rebuilt}.
    *
    * @param timeout the maximum time for waiting and erasing together. The erasure may take as long
    *     as rewriting the whole store

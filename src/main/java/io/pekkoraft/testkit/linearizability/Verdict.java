@@ -27,8 +27,8 @@ public sealed interface Verdict {
    * @param firstUnexplained the first operation, in the order of returns, whose result cannot be
    *     explained. Some order explains the results of all operations that returned earlier, but no
    *     order explains this result as well
-   * @param explanation a readable description of the best partial order that was found, and of the
-   *     operations that could come next
+   * @param explanation a readable description of the order of operations that explains the longest
+   *     part of the history, and of the operations that could come next
    * @param steps the number of search steps for all keys that were checked
    */
   record NotLinearizable(Object key, Operation firstUnexplained, String explanation, long steps)
@@ -47,8 +47,8 @@ public sealed interface Verdict {
    * @param key the first key whose search reached the limit
    * @param firstUnexplained the first operation, in the order of returns, whose result the search
    *     had not explained when it stopped
-   * @param explanation a readable description of the best partial order that was found, and of the
-   *     operations that could come next
+   * @param explanation a readable description of the order of operations with which the search has
+   *     explained the longest part of the history, and of the operations that could come next
    * @param steps the number of search steps for this key
    */
   record Undecided(Object key, Operation firstUnexplained, String explanation, long steps)

@@ -16,7 +16,8 @@ import java.util.Optional;
 /**
  * Converts events that the command-line tool has read from the archive (the continuous backup) into
  * the form that {@code ctl events} prints. Unlike a node, the tool does not have the application's
- * serializers, so it can decode only JSON, CBOR and string payloads.
+ * serializers, so it can decode only payloads in generic formats such as JSON, CBOR and plain
+ * strings.
  */
 final class ArchivedEvents {
   private static final ObjectReader JSON =

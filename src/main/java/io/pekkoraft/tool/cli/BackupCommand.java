@@ -114,9 +114,8 @@ final class BackupCommand {
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
-     * The request timeout. The contacted node fetches parts of the backup from other nodes. This
-     * timeout is longer than the time that it waits for such a node, so that its more specific
-     * error arrives first.
+     * How long the command waits for the node's response, and then for each further piece of the
+     * backup. This timeout does not limit the duration of the whole backup.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

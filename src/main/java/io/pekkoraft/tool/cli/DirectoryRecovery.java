@@ -38,8 +38,9 @@ import picocli.CommandLine.Option;
  *       new directory.
  *   <li>{@code --reuse-indexes} lets incomplete peers vote again. An incomplete peer has lost
  *       writes, and normally does not vote until a leader has repaired it.
- *   <li>{@code --actors} accepts the loss of writes for the other persistent actors that use the
- *       same journal.
+ *   <li>{@code --actors} concerns persistent actors that are not Raft peers, but store their events
+ *       in the same journal (the node's write-ahead log). After the journal has lost writes, the
+ *       recovery of these actors fails. This option lets them recover from their remaining events.
  * </ul>
  */
 final class DirectoryRecovery {
@@ -281,7 +282,7 @@ final class DirectoryRecovery {
   }
 
   /**
-   * Creates a plan with the given rows, one for each affected group, and an empty id. A running
+   * Creates a plan with the given rows, one for each affected peer, and an empty id. A running
    * cluster uses the id of a plan to detect that the plan has become outdated before the operator
    * confirmed it. This plan needs no id, because the data directory stays locked while the operator
    * reviews the plan.

@@ -159,8 +159,9 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
     }
 
     /**
-     * Prints one line. With {@code --json}, the line is a JSON object with {@code type} and {@code
-     * details}. Otherwise it consists of the peer's name and {@code text}.
+     * Prints one line. With {@code --json}, the line is a JSON object that contains the group, the
+     * peer, and the arguments {@code type} and {@code details}. Otherwise it consists of the peer's
+     * name and {@code text}.
      */
     private void print(String type, String text, Object details) {
       if (json) {
@@ -188,7 +189,10 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the manifest of a command, and its content as JSON. */
+  /**
+   * Returns the manifest of a command, followed by its CBOR content as JSON. A command of {@link
+   * ReplicaSerializer} is instead decoded and shown with {@code toString}.
+   */
   private static String commandAsText(Bytes command) throws IOException {
     var parts = PekkoCommandCodec.Parts.of(command);
     return parts.serializerId() == ReplicaSerializer.IDENTIFIER

@@ -29,9 +29,12 @@ import javax.net.ssl.SSLHandshakeException;
  * until one node serves the request. For example, if the first node is down or responds with 503,
  * the request is sent to the second node.
  *
- * <p>A request that may already have taken effect is not sent to the next node, because the change
- * could then be executed twice. In that case the command fails with {@link ExitCode#UNKNOWN}.
- * Except in {@link #download}, every POST request is treated as a change.
+ * <p>Every POST request is treated as a change. If a change may already have taken effect, it is
+ * not sent to the next node, because it could then be executed twice. In that case the command
+ * fails with {@link ExitCode#UNKNOWN}.
+ *
+ * <p>{@link #download} is an exception to both rules: it does not treat its POST request as a
+ * change, and it fails on any error response from a node, including 503.
  */
 final class Endpoints {
 

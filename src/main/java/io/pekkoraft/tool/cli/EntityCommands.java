@@ -328,8 +328,9 @@ final class EntityCommands {
     @Mixin private ProgressBar progress;
 
     /**
-     * The offset after which a search by tag or time continues, or empty at the start of the
-     * search.
+     * The position at which a search by tag or time continues, or empty at the start of the search.
+     * The value is an offset in the order of all writes to the event store, and the search returns
+     * only events after that offset.
      */
     private Optional<String> afterOffset = Optional.empty();
 

@@ -19,12 +19,13 @@ import java.util.Optional;
 /**
  * Checks the event store's databases in the data directory of a stopped node, on behalf of {@link
  * DataVerifier}. It first verifies the files of all replicas, and then compares each replica with
- * the Raft journal and snapshot of its peer.
+ * its peer's snapshot and journal (the write-ahead log that stores the peer's Raft log).
  *
  * <p>The event store is the replicated storage for the application's Pekko Persistence data. A
- * replica is one Raft peer's RocksDB database with a copy of that data. It applies numbered batches
- * of writes from its Raft log. The comparison detects, for example, a database that ends at batch
- * 90 although the peer's snapshot (a checkpoint of the database) includes batch 100.
+ * replica is one Raft peer's RocksDB database with a copy of that data. The peer applies numbered
+ * batches of writes from its Raft log to the database. The comparison detects, for example, a
+ * database that ends at batch 90 although the peer's snapshot (a checkpoint of the database)
+ * includes batch 100.
  */
 final class EventStoreVerifier {
   private static final long MEMORY_BYTES = 16 << 20;

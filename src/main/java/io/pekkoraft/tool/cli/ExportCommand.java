@@ -56,9 +56,8 @@ import picocli.CommandLine.Parameters;
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /**
-   * The request timeout. Before the node sends the backup, it waits until the event store's Raft
-   * groups are available and until it has captured the state of all groups at one instant. This
-   * timeout is longer than that wait, so that the node's more specific error arrives first.
+   * How long the command waits for each response of the node, and for each further piece of the
+   * backup that it downloads. This timeout does not limit the duration of the whole export.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -199,8 +198,8 @@ final class ExportCommand extends CtlCommand.Subcommand {
     var backup = receive(space, listener);
     var info = backup.info();
     progress.end();
-    // Show the progress only when writing to a file. On a terminal, the progress bar would be mixed
-    // with the exported lines.
+    // Show the progress of writing the lines only if they go to a file. On a terminal, the progress
+    // bar would be mixed with the exported lines.
     DoubleConsumer written =
         share -> file.ifPresent(it -> listener.accept(new BackupProgressValue(0, share)));
     try (var staged = space.groups(0, info.eventGroups() - 1)) {

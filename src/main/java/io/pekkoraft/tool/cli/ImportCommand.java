@@ -28,8 +28,9 @@ import picocli.CommandLine.Option;
 /**
  * The base class of the {@code migrate from-*} commands, which copy a {@link MigrationSource} into
  * the replicated journal (this library's Pekko Persistence plugin). A subclass opens the source.
- * This class starts a node, checks that the source can be copied, runs the copy, and reports the
- * differences.
+ * This class starts a node, checks that the source can be copied, and runs the copy. It also
+ * reports the <em>differences</em>, which are the findings of that check that do not prevent the
+ * copy (see {@link SourceFindings}).
  */
 abstract class ImportCommand extends MigrateCommand.Copy {
   @Option(

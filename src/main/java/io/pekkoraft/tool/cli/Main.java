@@ -139,8 +139,9 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Runs the command or prints the help, and returns the exit code. A {@link CommandException} is
-   * handled here, because printing the help can throw it too if the output cannot be written.
+   * Runs the command or prints the help, and returns the exit code. Printing the help throws a
+   * {@link CommandException} if the output cannot be written. This method catches that exception,
+   * because picocli's exception handler receives only the exceptions of commands.
    */
   private static int runParsed(CommandLine.ParseResult parsed) {
     try {

@@ -274,9 +274,10 @@ final class PlacementCommands {
     }
 
     /**
-     * Estimates the number of replicas that are left to move. The estimate sums, over the running
-     * nodes, the replicas that each node holds in excess of the average. It is at least 1 until the
-     * cluster reports that no further moves are needed, and 0 after that.
+     * Estimates the number of replicas that are left to move. The estimate considers only the nodes
+     * that are reachable and can take replicas, and sums the replicas that each of them holds in
+     * excess of their average. The result is at least 1 until the cluster reports that the
+     * placement is balanced, and 0 after that.
      */
     private static int estimateReplicasLeft(PlacementStatus placement) {
       if (placement.balanced()) {

@@ -80,8 +80,8 @@ final class ProgressBar implements PassRunner.Progress {
   }
 
   /**
-   * Runs an operation, such as a backup or a restore, and shows the progress that the operation
-   * reports to the given listener.
+   * Runs an operation, such as a backup or a restore, and shows its progress. This method passes a
+   * listener to the operation, through which the operation reports its progress.
    *
    * <p>After Ctrl-C, the listener throws a {@link CancellationException} to abort the operation. A
    * shutdown hook delays the exit of the JVM by up to {@link #CLEANUP_TIMEOUT}, so that the

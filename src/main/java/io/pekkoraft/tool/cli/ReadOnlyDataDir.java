@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The data directory of a stopped node, opened for reading. The directory is locked, so no node can
- * start in it until this object is closed.
+ * The data directory of a stopped node, opened for reading. If the directory has a lock file, this
+ * object holds that lock, so that no node can start in the directory until this object is closed.
  *
  * @param snapshots the directory that contains the snapshot directories of the peers
  * @param wal the node's journal (write-ahead log)

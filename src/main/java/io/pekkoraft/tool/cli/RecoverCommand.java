@@ -19,13 +19,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code recover} command, which lets groups continue after they have permanently lost their
- * quorum. Acknowledged writes may be lost, so the command first prints its plan and the possible
- * loss, and asks for confirmation.
+ * The {@code recover} command, which lets Raft groups continue after they have permanently lost
+ * their quorum. Acknowledged writes may be lost, so the command first prints its plan and the
+ * possible loss, and asks for confirmation.
  *
  * <p>For the event store (this library's replicated storage for Pekko Persistence), the command
- * asks a running node to plan and carry out the recovery. With {@code --data}, the command instead
- * edits the data directory of a stopped node (see {@link DirectoryRecovery}).
+ * asks a running node to plan and carry out the recovery. For groups whose peers the application
+ * spawns itself, the operator passes {@code --data}, and the command works on the data directory of
+ * a stopped node instead (see {@link DirectoryRecovery}).
  */
 @Command(
     name = "recover",

@@ -36,9 +36,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The subcommands of {@code ctl} that replace or delete stored events, snapshots and entities. Each
- * command first requests a preview of the changes, prints the preview, and asks for confirmation. A
- * deletion skips any entity that has been written since the preview.
+ * The subcommands of {@code ctl} that replace a stored event, or delete events, snapshots or whole
+ * entities. Each command first requests a preview of the changes, prints the preview, and asks for
+ * confirmation. A deletion skips any entity that has been written since the preview.
  */
 final class RepairCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -16,11 +16,11 @@ import java.util.Optional;
  * Reconstructs the usable part of a peer's Raft log from a damaged journal, for {@code recover
  * --salvage-to}. The journal is the node's write-ahead log, in which each change of the peer's Raft
  * log is stored as an event. The usable entries start after an intact snapshot, or at the beginning
- * of the log, and stop at the first journal event that was lost.
+ * of the log, and continue until a journal event is missing or corrupt.
  *
- * <p>A lost event may have replaced entries (§5.3), so the entries that were appended after it are
- * not used even if their indexes fit. For example, if entries 1 to 10 are followed by a corrupt
- * event and then by entries 11 to 20, only entries 1 to 10 are salvaged.
+ * <p>The unreadable event may have replaced entries (§5.3), so the entries that were appended after
+ * that event are not used even if their indexes fit. For example, if entries 1 to 10 are followed
+ * by a corrupt event and then by entries 11 to 20, only entries 1 to 10 are salvaged.
  */
 final class SalvagedLog implements PeerEventListener {
   private static final int ENTRIES_PER_EVENT = 64;

@@ -98,7 +98,8 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   /**
    * Writes the salvaged log to the journal of a new data directory, and makes the peer the only
    * member of a new group. The new group continues at a higher term and index than any that the
-   * former group is known to have used.
+   * former group is known to have used, because applications may use these numbers as fencing
+   * tokens (see {@link NewStart}).
    */
   void writeLogTo(OfflineNode node) {
     // NewGroup.ofSurvivor needs the peer's former identity, from which it takes the peer's

@@ -22,10 +22,10 @@ import picocli.CommandLine.Option;
  * read it, such as {@code ctl export}. The option {@code --scratch-dir} selects the parent
  * directory.
  *
- * <p>An erasure, which removes deleted data from the files of the nodes, does not reach this copy
- * of the data. The directory is therefore readable only by the user, and is deleted when the
+ * <p>The cluster erases deleted data from the files of its nodes, but cannot erase it from this
+ * temporary copy. The directory is therefore readable only by the user, and is deleted when the
  * command completes, fails or is interrupted. If the process is killed, a later command deletes the
- * directory, provided that it is run by the same user with the same parent directory.
+ * directory, provided that the same user runs that command with the same parent directory.
  */
 final class ScratchDirectory {
   static final String PREFIX = "pekko-raft-scratch-";
@@ -95,8 +95,8 @@ final class ScratchDirectory {
     }
   }
 
-  // The lock is never referenced, because it only signals to other commands that the directory is
-  // in use.
+  // The variable for the lock is unused, because the lock only signals to other commands that the
+  // directory is in use.
   @SuppressWarnings("try")
   private <T> T useLocked(Path directory, Function<ScratchArea, T> operation) throws IOException {
     try (var lock = DirectoryLock.take(directory).orElseThrow();

@@ -42,12 +42,13 @@ import picocli.CommandLine.TypeConversionException;
 /**
  * The commands and options for a standby. A standby is a set of data directories that {@code backup
  * restore --follow} keeps up to date with the archive (the continuous backup) of another cluster.
- * It serves no requests until {@code backup promote} turns it into a new cluster. The command
- * {@code backup standby} shows its status.
+ * The standby serves no requests until {@code backup promote} turns it into a new cluster. The
+ * command {@code backup standby} shows the standby's status.
  *
- * <p>The nodes of a standby coordinate through files in a shared location, which by default is the
- * archive itself. The same mechanism lets several machines each restore their own data directory
- * with {@code backup restore --nodes}.
+ * <p>A node of a standby is the job that maintains one of these directories (see {@link Standby}).
+ * The nodes coordinate through files in a shared location, which by default is the archive itself.
+ * The same mechanism lets several machines each restore their own data directory with {@code backup
+ * restore --nodes}.
  */
 final class StandbyCommands {
   private StandbyCommands() {}

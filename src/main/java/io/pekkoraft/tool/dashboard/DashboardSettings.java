@@ -3,7 +3,8 @@ package io.pekkoraft.tool.dashboard;
 import java.time.Duration;
 
 /**
- * The intervals and limits of the dashboard. Only tests use values other than {@link #DEFAULT}.
+ * The intervals and limits of the dashboard, the demo's web page that shows a Raft group. Only
+ * tests use values other than {@link #DEFAULT}.
  *
  * @param frameInterval the time between two frames. A frame is an update with the states of all
  *     peers
@@ -14,8 +15,8 @@ import java.time.Duration;
  * @param maxPages the maximum number of browser pages that can be connected at the same time
  * @param pageBuffer the maximum number of updates that are buffered for each page
  * @param pageTimeout the time after which a page that has stopped reading is disconnected
- * @param keptEvents the number of recent Raft events that are kept for pages that connect or
- *     reconnect later
+ * @param keptEvents the number of recent Raft events, such as role changes, that are kept for pages
+ *     that connect or reconnect later
  */
 record DashboardSettings(
     Duration frameInterval,

@@ -8,9 +8,9 @@ import java.util.OptionalInt;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
 /**
- * Keeps the most recent Raft events of a group as server-sent events with consecutive ids. When a
- * dashboard page reconnects, the browser sends the id of the last event that it received, and
- * {@link GroupObserver} replays the later events from this history.
+ * Keeps the most recent Raft events of a group, such as role changes, as server-sent events with
+ * consecutive ids. When a dashboard page reconnects, the browser sends the id of the last event
+ * that it received, and {@link GroupObserver} replays the later events from this history.
  */
 final class EventHistory {
   private final String idPrefix;

@@ -114,8 +114,8 @@ record GroupStateJson(
   }
 
   /**
-   * Adds the last log entries of a peer to {@code entries}. An entry that several peers have is
-   * added only once.
+   * Adds the last log entries of a peer to {@code entries}. An entry that several peers have, with
+   * the same index and term, is added only once.
    */
   private static void addEntries(
       ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> addedPositions) {

@@ -15,8 +15,8 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The key-value demo, which the {@code demo} command starts. It runs three peers of a replicated
- * key-value store in one process, each with its own journal, and an HTTP server with the store's
- * API and the dashboard. The settings are in {@code application.conf}.
+ * key-value store in one process. An HTTP server serves the store's API and the dashboard, a web
+ * page that shows the peers. The settings are in {@code application.conf}.
  */
 public final class Demo {
   static final String GROUP = "kv";

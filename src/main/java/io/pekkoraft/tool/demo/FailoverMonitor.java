@@ -16,9 +16,9 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Kills a node of the ticket office demo (which sells the seats of shows, with one sharded entity
- * for each show) on request, and records the cluster's recovery from the most recent kill in a
- * {@link FailoverTimeline}, which the demo's web page displays.
+ * Kills a node of the ticket office demo on request, and observes how the cluster recovers. The
+ * demo sells the seats of shows, with one sharded entity for each show. A {@link FailoverTimeline}
+ * records the recovery from the most recent kill, and the demo's web page displays that timeline.
  *
  * <p>When all shows sell seats again, the monitor runs an audit: it checks that the journal
  * contains the confirmed sales that the {@link SalesLedger} has recorded. This class is

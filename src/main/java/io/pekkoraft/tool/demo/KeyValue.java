@@ -19,8 +19,8 @@ import org.pcollections.TreePMap;
  * returns the value that its key had before the command. A command that writes or removes a key
  * also publishes a {@link Change} to the subscribers that watch the store.
  *
- * <p>A key with a time to live has a replicated timer whose name is the key. When the timer fires,
- * an {@link Expire} command removes the key.
+ * <p>A key with a time to live has a timer whose name is the key. The timer is part of the group's
+ * replicated state. When the timer fires, an {@link Expire} command removes the key.
  */
 public final class KeyValue extends StateMachine<KeyValue.State> {
   /**

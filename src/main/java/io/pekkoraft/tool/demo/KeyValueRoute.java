@@ -61,9 +61,9 @@ public final class KeyValueRoute extends AllDirectives {
   }
 
   /**
-   * Creates the route for a group that runs the {@link KeyValue} state machine. The route must be
-   * bound with {@code RaftHttp}, because it expects each request body to have been read into
-   * memory.
+   * Creates the route for a group that runs the {@link KeyValue} state machine. The route expects
+   * each request body to be in memory, so it must be bound with {@code RaftHttp}, which reads the
+   * whole body first.
    */
   public static Route of(RaftGroup group) {
     return new KeyValueRoute(group).route();

@@ -12,8 +12,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The client of the ticket office demo. It sends commands to the show entities through one of the
- * running nodes, and records each confirmed sale in the {@link SalesLedger}.
+ * The client of the ticket office demo, which sells the seats of shows and has one sharded entity
+ * for each show. The client sends commands to these entities through one of the running nodes, and
+ * records each confirmed sale in the {@link SalesLedger}.
  *
  * <p>Cluster Sharding loses the commands that it has sent to a killed node. The client therefore
  * resends a command that has received no reply, which is safe because all commands are idempotent.

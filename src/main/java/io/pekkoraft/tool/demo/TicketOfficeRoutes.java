@@ -40,8 +40,8 @@ final class TicketOfficeRoutes extends AllDirectives {
   /**
    * Creates the routes.
    *
-   * @param system the actor system whose setting {@code pekko-raft.client.timeout} limits the
-   *     duration of each request
+   * @param system the actor system whose setting {@code pekko-raft.client.timeout} limits the time
+   *     that a request to read, sell or cancel seats waits for the show's reply
    * @param controlsNodes true if the web page should have buttons that kill and start nodes
    */
   TicketOfficeRoutes(ActorSystem<?> system, Shows shows, boolean controlsNodes) {

@@ -104,11 +104,12 @@ final class WatchRoute extends AllDirectives {
   }
 
   /**
-   * Selects the changes of the keys that one client watches. While only other keys change, it
-   * occasionally emits a {@code position} event with the current log index, which advances the
-   * client's last event id. The peers keep only a limited buffer of recent changes. Without these
-   * events, a watch on a rarely changed key could not be resumed, because the peers would already
-   * have discarded the changes that follow the client's last event id.
+   * Selects the changes of the keys that one client watches. While only other keys change, this
+   * class occasionally emits a {@code position} event with the current log index, which advances
+   * the client's last event id. The peers keep only a limited buffer of recent changes, which all
+   * keys share. Without the {@code position} events, a client that watches a rarely changed key
+   * might be unable to resume, because the peers might already have discarded the changes that
+   * follow the client's last event id.
    */
   private static final class Selection {
     private static final int SKIPPED_BYTES_PER_POSITION = 64 * 1024;

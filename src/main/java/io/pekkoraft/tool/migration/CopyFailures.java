@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Builds the error messages of the migration commands. After a failure, the operator must know
- * whether the application may be started. Each message therefore states the cause first, followed
+ * Builds the error messages of the migration commands, which copy an application's data from one
+ * journal (the source) to another (the target). After a failure, the operator must know whether the
+ * application may be started on the target. Each message therefore states the cause first, followed
  * by the state in which the failure has left the target, such as {@link #UNCHANGED} or {@link
  * #INCOMPLETE}.
  */

@@ -104,9 +104,11 @@ public sealed interface EntityItem {
 
   /**
    * Records that the events up to and including {@code sequenceNr} have been deleted, and that
-   * their sequence numbers must not be reused. A source may also emit this item after an event that
-   * still exists, if only a later event is marked as deleted. The item then stands for that one
-   * missing sequence number (see {@link SourceRow}).
+   * their sequence numbers must not be reused.
+   *
+   * <p>The item has a narrower meaning if it follows an event of the same id that still exists. It
+   * then states only that the source has marked the single event {@code sequenceNr} as deleted, and
+   * the earlier events remain (see {@link SourceRow}).
    */
   record Deletion(long sequenceNr) implements EntityItem {
     /**
@@ -125,14 +127,15 @@ public sealed interface EntityItem {
   }
 
   /**
-   * The head record of an entity, which states how far the entity's events have been deleted. Only
-   * an export file (written by {@code ctl export}) yields this item, which precedes the entity's
-   * events. The offset of its {@link SourceRow} is the offset at which the query for persistence
-   * ids lists the entity, or 0 to use the offset of the entity's first imported event.
+   * The head record of an entity, which states how far the entity's events have been deleted. The
+   * only source of a migration that yields this item is an export file (written by {@code ctl
+   * export}), and the item precedes the entity's events. The offset of the item's {@link SourceRow}
+   * is the offset at which the query for persistence ids lists the entity, or 0 to use the offset
+   * of the entity's first imported event.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
-   * @param erasedAt the sequence number of the last deletion of the whole entity, which takes a
-   *     number of its own as an event does, or 0 if there was no such deletion
+   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
+   *     no such deletion. Like an event, such a deletion uses up one sequence number
    * @param exists false if the whole entity has been deleted and not written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */

@@ -14,10 +14,10 @@ import java.util.List;
  * fingerprint.
  *
  * <p>The hashes of the rows are summed rather than chained, so a database can compute the sum in
- * any order, and fingerprints can be added. For example, the fingerprint of the events 1 to 100
- * plus the fingerprint of the events 101 to 103 equals the fingerprint of the events 1 to 103. If
- * this equation does not hold for a fingerprint that was recorded earlier, one of the first 100
- * events has changed.
+ * any order, and fingerprints can be added. For example, suppose that an earlier run has recorded
+ * the fingerprint of the events 1 to 100, and the id now has 103 events. The recorded fingerprint
+ * plus the fingerprint of the events 101 to 103 must equal the current fingerprint of all 103
+ * events. Otherwise one of the first 100 events has changed.
  */
 public record Fingerprint(Rows events, Rows snapshots, Rows state) {
   public static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);

@@ -13,8 +13,9 @@ import java.util.List;
  * state. The difference between the two fingerprints determines which rows must be copied. A side
  * that does not contain the id has {@link Fingerprint#NONE}.
  *
- * @param inTarget the fingerprint of the rows in the target. Once the {@link ImportPlan} is
- *     complete, it covers only the rows that the target will keep
+ * @param inTarget the fingerprint of the rows in the target. If the {@link ImportPlan} decides to
+ *     remove rows from the target and to copy them again, the plan replaces this value with the
+ *     fingerprint of the rows that remain (see {@link #keeping})
  * @param inSource the fingerprint of the rows that the scan of the source has found
  */
 record IdChange(String id, Fingerprint inTarget, Fingerprint inSource) {

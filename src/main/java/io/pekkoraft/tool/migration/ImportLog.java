@@ -7,15 +7,16 @@ import java.util.UUID;
 
 /**
  * Records what the earlier runs of a {@link JournalImport} have copied from another journal (the
- * source) into the event store (the target), so that a later run copies only the changes. The log
- * is stored on the disk of the node that performs the copy. If the log is lost, everything is
- * copied again.
+ * source) into this library's event store (the target), so that a later run copies only the
+ * changes. The log is stored on the disk of the node that performs the copy. If the log of an
+ * unfinished import is lost, everything is copied again.
  *
  * <p>The log describes one particular target in one particular state, and would be wrong for an
  * event store that has since been replaced or written to. To detect this case, an unfinished import
  * stores a random identifier, the <em>mark</em>, both in the log and in the event store. A finished
- * import removes the mark from the event store, and records the store's last offsets in the log
- * instead. The log is valid only while the mark or the offsets match.
+ * import removes the mark from the event store, and instead records in the log the offset of the
+ * last write in each of the store's Raft groups. The log is valid only while the mark or these
+ * offsets match, or in the case that {@code isEndInDoubt} describes.
  *
  * @param store the durable tables that contain the log
  * @param mark the identifier of this import, which the event store contains while the import is
@@ -23,9 +24,10 @@ import java.util.UUID;
  * @param source the {@link MigrationSource#identity} of the journal that is being copied
  * @param server the {@link MigrationSource#server} from which the current run reads
  * @param isEndInDoubt true if the previous run appears to have been killed immediately after it
- *     removed the mark, before it could record the final offsets. The offsets then show a write
- *     that the log has not recorded. That write is probably the removal of the mark, but it could
- *     also have come from an application, so the current run must not change any persistence id
+ *     removed the mark. A run records the offsets both before and after that removal, so the store
+ *     then has a write that is newer than the recorded offsets. That write is probably the removal
+ *     of the mark, but it could also have come from an application, so the current run must not
+ *     change the data of any persistence id
  */
 record ImportLog(
     DiskTables store, String mark, String source, String server, boolean isEndInDoubt) {

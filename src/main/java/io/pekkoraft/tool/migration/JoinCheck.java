@@ -11,9 +11,10 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * A configuration check for joining a Pekko Cluster, which prevents the nodes of a migration and
- * the nodes of a running application from forming one cluster. {@link MigrationNode#startForCopy}
- * installs the check, which rejects any node that is not configured as a migration node.
+ * A configuration check for joining a Pekko Cluster, which prevents the nodes that copy data in a
+ * migration and the nodes of a running application from forming one cluster. {@link
+ * MigrationNode#startForCopy} installs the check, which rejects any node that was not started by
+ * that method.
  */
 public final class JoinCheck extends JoinConfigCompatChecker {
   @Override

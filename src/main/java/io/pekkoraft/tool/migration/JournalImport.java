@@ -146,8 +146,8 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           target.setMark(log.mark());
           forgetIdsThatWillChange();
-          // Perform all removals before copying, because the source may have reused the offset of a
-          // removed event for another id.
+          // Perform all removals before copying. Copied events keep their offsets, and the source
+          // may have reused the offset of a removed event for another id.
           remove("removing changed ids", plan.outdatedIds(), target::purge);
           remove("removing old snapshots", plan.outdatedSnapshots(), target::deleteSnapshots);
           source.prepare(target);

@@ -50,8 +50,8 @@ public record PassRunner(Progress progress) {
   }
 
   /**
-   * Signals a problem that affects only one persistence id. The pass continues with the other
-   * chunks, and then fails with the messages of all obstacles.
+   * Signals a problem with the data of a particular persistence id. The pass continues with the
+   * other chunks, and then fails with the messages of all obstacles.
    */
   public static final class Obstacle extends RuntimeException {
     public Obstacle(String message) {

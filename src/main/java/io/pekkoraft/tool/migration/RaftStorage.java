@@ -59,20 +59,24 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The interface through which a migration reads and writes the event store, from any node. An
- * instance covers either one namespace (the data of one persistence plugin configuration) or all
- * namespaces. For one namespace, the persistence ids are <em>local</em>, as the application uses
- * them. For all namespaces, they are <em>qualified</em> with their namespace. Different ids may be
- * accessed concurrently.
+ * Reads and writes the event store on behalf of a migration, from any node. The data is handled as
+ * <em>rows</em> ({@link SourceRow}), such as an event or a snapshot. An instance covers either one
+ * namespace (the data of one persistence plugin configuration) or all namespaces. For one
+ * namespace, the persistence ids are <em>local</em>, as the application uses them. For all
+ * namespaces, they are <em>qualified</em> with their namespace. Different ids may be accessed
+ * concurrently.
  *
  * <p>The journal plugin is unsuitable for a migration, because it would need the application's
- * classes and would assign new offsets. This class therefore sends the event store's own requests,
- * with serialized payloads. It reads back each row that it writes, so that the final run of an
- * import does not have to compare all data while the application is stopped.
+ * classes and would assign new offsets (the positions of writes in queries). This class therefore
+ * sends the event store's own requests, with serialized payloads. It reads back each row that it
+ * writes. A {@link JournalImport}, which copies another journal in several runs, therefore does not
+ * have to compare all data in its final run, during which the application is stopped.
  *
  * <p>This class also maintains the <em>mark</em> that identifies an unfinished import. An
  * application that started on a partial copy would recover its entities without their latest
- * events, so an application's node does not start on a marked store.
+ * events. The mark is stored in the event store. {@link #guardDirectory} reflects it in a marker
+ * file in the node's data directory, and the application does not start on a directory with that
+ * file.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;
@@ -93,8 +97,8 @@ public final class RaftStorage {
   private final Path directory;
 
   /**
-   * Creates an instance for one namespace. Blocks until each Raft group of the event store has a
-   * leader.
+   * Creates an instance for one namespace. Blocks until this node has finished starting (see {@link
+   * Node#ready}).
    */
   public RaftStorage(ActorSystem<?> system, Namespace namespace) {
     var node = Node.get(system);
@@ -153,8 +157,8 @@ public final class RaftStorage {
   }
 
   /**
-   * Marks this node's data directory if any namespace has an unfinished import, and otherwise
-   * removes that mark. The application does not start on a marked directory.
+   * Creates a marker file in this node's data directory if any namespace has an unfinished import,
+   * and otherwise removes that file. The application does not start on a directory with this file.
    *
    * @return true if an import is unfinished
    */
@@ -166,8 +170,7 @@ public final class RaftStorage {
 
   /**
    * Returns the last offset of each Raft group of the event store. The result serves as a version
-   * of the whole store: a write to any namespace changes it, and no other cluster has the same
-   * offsets.
+   * of the whole store, because a write to any namespace changes it.
    */
   public List<Long> lastOffsets() {
     return askAllGroups(Watch::end).map(GroupProgress::lastOffset).toList();
@@ -248,9 +251,9 @@ public final class RaftStorage {
   }
 
   /**
-   * Marks the event store as an unfinished import if it is empty and has no mark yet. An import
-   * normally sets the mark only after it has validated its source. Calling this method first
-   * prevents an application from starting on the empty store if that validation fails.
+   * Sets the mark of an unfinished import if the data that this instance covers is empty and has no
+   * mark yet. An import normally sets the mark only after it has validated its source. Calling this
+   * method first prevents an application from starting on the empty store if that validation fails.
    */
   public void markIfEmpty() {
     if (mark().isEmpty() && isEmpty()) {

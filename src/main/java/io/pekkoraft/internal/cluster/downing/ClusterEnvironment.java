@@ -27,10 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The production implementation of {@link DowningEnvironment}. It connects a {@code DowningNode},
- * which decides when cluster members are downed, to Pekko Cluster, to the placement table (which
- * records the nodes of each replica, and the evicted members) and to the library's network
- * transport. This class is not thread-safe; {@link DowningActor} owns it.
+ * The production implementation of {@link DowningEnvironment}. A {@code DowningNode} decides when
+ * cluster members are downed. It runs on a periodic timer tick, and exchanges <em>lease
+ * messages</em>, with which each member renews its time-limited right to stay in the cluster.
+ *
+ * <p>This class connects the {@code DowningNode} to Pekko Cluster, to the library's network
+ * transport, and to the placement table. That table records which nodes hold the Raft replicas, and
+ * which members have been evicted (ordered to leave the cluster). This class is not thread-safe;
+ * {@link DowningActor} owns it.
  */
 final class ClusterEnvironment implements DowningEnvironment {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);

@@ -28,8 +28,9 @@ public final class DowningConfigCheck {
       "pekko.management.cluster.bootstrap.join-decider.class";
 
   /**
-   * Pekko's default interval for its periodic cluster tasks. The library's configuration file
-   * shortens these intervals, and an interval of this length or longer causes a warning.
+   * The shortest interval of a periodic task of Pekko Cluster or Cluster Sharding that causes a
+   * warning. The library's configuration file sets shorter intervals, because long intervals delay
+   * each failover.
    */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
 

@@ -17,10 +17,11 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * <p>Pekko's first seed node forms a new cluster if no other seed node responds. If that node
  * restarts during a network partition, there would be two clusters, and an entity could run in
  * both. With this library's downing provider, the placement layer decides instead when a cluster is
- * formed. This class therefore makes the first seed node only join the other seed nodes. It also
- * restricts Cluster Bootstrap to joining if the node has saved a placement table (the record of
- * which nodes hold the replicas) in an earlier run, because that shows that the node has already
- * belonged to a cluster. With a different downing provider, this class does nothing.
+ * formed. This class therefore makes the first seed node try to join the other seed nodes, without
+ * falling back to a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the
+ * node has saved a placement table (the record of which nodes hold the replicas) in an earlier run,
+ * because the node has then already belonged to a cluster. With a different downing provider, this
+ * class does nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}

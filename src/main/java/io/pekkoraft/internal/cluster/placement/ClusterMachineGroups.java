@@ -109,8 +109,9 @@ final class ClusterMachineGroups implements MachineGroups {
   }
 
   /**
-   * Returns the latest reports of this node and of the reachable nodes that share its placement
-   * table (the record of which nodes hold the replicas of each group).
+   * Returns the latest reports (the descriptions of themselves that the nodes gossip) of this node
+   * and of the reachable nodes that share its placement table. That table records which nodes hold
+   * the replicas of each group.
    */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());

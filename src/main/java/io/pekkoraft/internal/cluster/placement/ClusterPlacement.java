@@ -349,8 +349,9 @@ public final class ClusterPlacement implements Placement {
 
   /**
    * Returns a readiness problem while this node's placement table has version 0, which means that
-   * the placement group has not committed its first table yet. The problem lists the nodes of the
-   * group's founding members, because all of them must start before the group can form.
+   * the node has not received a table that the placement group has committed. The problem lists the
+   * nodes of that group's initial members, because all of them must start before the group can
+   * form.
    */
   private Optional<Problem> notFormedProblem() {
     return knownPlacement

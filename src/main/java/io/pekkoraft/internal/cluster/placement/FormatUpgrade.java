@@ -30,8 +30,8 @@ public final class FormatUpgrade {
   /**
    * Returns the active format version and the versions that the nodes support. The method reads the
    * table from the placement group (the Raft group that stores the table), and so needs a quorum of
-   * that group. An outdated local copy of the table could suggest that a rollback is still possible
-   * after the upgrade has been finalized.
+   * that group. It does not use this node's copy of the table, because an outdated copy could
+   * suggest that a rollback is still possible after the upgrade has been finalized.
    */
   public CompletionStage<UpgradeStatus> status() {
     return group

@@ -16,8 +16,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Finds the time of the last committed write in the log of a replica, which may be on this node or
- * on another. The lookup works while the replica's group has no leader.
+ * Finds the time of the last committed write (of an event or a durable state) in the log of a
+ * replica, which may be on this node or on another. The lookup works even while the replica's group
+ * has no leader.
  *
  * <p>{@link RecoveryOperations} puts this time into the plan for a loss-of-quorum recovery, so that
  * the operator can see how recent the data of the surviving replica is. Such a recovery lets a

@@ -150,10 +150,11 @@ public final class LocalPlacement implements Placement {
   }
 
   /**
-   * Returns the stored placement table, and stores a first table if there is none. The placement
-   * group would reject a second first table, but the method reads before it writes, because the
-   * rejected command would still stay in the group's log. The table in that command may have a
-   * newer format version, which would prevent a rollback to the previous release.
+   * Returns the stored placement table, or stores the initial table if there is none.
+   *
+   * <p>The method reads before it writes, although the placement group would ignore another initial
+   * table. The ignored command would still stay in the group's log. If its table had a newer format
+   * version, the previous release could not read that log, so a rollback would be impossible.
    */
   private CompletionStage<PlacementTable> readOrStoreTable() {
     return placementGroup

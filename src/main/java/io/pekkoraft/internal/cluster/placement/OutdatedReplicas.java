@@ -30,9 +30,9 @@ import org.apache.pekko.pattern.StatusReply;
  * <p>A recovery continues a group that has permanently lost its quorum. The group continues under a
  * new group id from one surviving replica, the founding member. The other nodes keep their outdated
  * replicas until the recovered group has a leader, but do not run them, so these replicas report no
- * Raft status. If the founding member is lost before that, the outdated replicas are the last
- * copies of the data, and the next recovery must continue from one of them. This service therefore
- * reads their journals directly.
+ * Raft status. If the founding member is lost before the group has a leader, the outdated replicas
+ * are the last copies of the data, and the next recovery must continue from one of them. This
+ * service therefore reads their journals (their stored Raft logs) directly.
  */
 record OutdatedReplicas(
     ActorSystem<?> system, RaftNode node, KnownPlacement known, GroupClients groups) {

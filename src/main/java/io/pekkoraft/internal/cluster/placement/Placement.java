@@ -85,9 +85,9 @@ public interface Placement {
   }
 
   /**
-   * Returns true if this node has a data directory and can store replicas. A cluster node without
-   * the role that {@code pekko-raft.placement.role} names has no data directory, and only sends
-   * commands to other nodes.
+   * Returns true if this node has a data directory and can store replicas. If {@code
+   * pekko-raft.placement.role} names a role, a cluster node without that role has no data
+   * directory, and only sends requests to other nodes.
    */
   static boolean hasDataDir(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -139,7 +139,8 @@ public interface Placement {
 
   /**
    * Returns a stage that completes when this node has a committed placement table. From then on,
-   * the node can locate the groups and their peers, and may send commands.
+   * the node can locate the groups and their peers. It may send commands to them unless {@link
+   * #isInUnverifiedCluster} is true.
    */
   CompletionStage<Done> placed();
 
@@ -151,17 +152,19 @@ public interface Placement {
   CompletionStage<Done> opened();
 
   /**
-   * Returns true if this node has a placement table and is a member of a Pekko Cluster, so that
-   * Cluster Sharding may already start entities on it, but the node must not use the groups yet.
-   * There are two possible reasons:
+   * Returns true if this node must not use the groups yet, although it has a placement table and is
+   * a member of a Pekko Cluster. Cluster Sharding may already start entities on such a node. There
+   * are two possible reasons:
    *
    * <ul>
-   *   <li>The node has not yet confirmed that the other members of its Pekko Cluster use the same
-   *       placement table, so the cluster may belong to another event store.
-   *   <li>The placement table does not record this node yet. If no member of the Pekko Cluster can
-   *       be reached, another node forms a new cluster, after waiting until the nodes that the
-   *       table records must have stopped (see {@code FoundingRules}). It would not wait for this
-   *       node, so an entity could run in both clusters.
+   *   <li>The node has loaded its table from disk, and the oldest reachable member with a data
+   *       directory has not yet reported a table with the same id. The Pekko Cluster may therefore
+   *       belong to another event store.
+   *   <li>The placement table records neither this node nor its data directory yet. If all recorded
+   *       members of the Pekko Cluster become unreachable, another node forms a new cluster, but
+   *       first waits until the nodes that the table records must have stopped (see {@code
+   *       FoundingRules}). It would not wait for this node, so an entity could run in both
+   *       clusters.
    * </ul>
    */
   default boolean isInUnverifiedCluster() {

@@ -78,8 +78,8 @@ public final class PlacementOperations {
   }
 
   /**
-   * Returns the state of all data directories and replica moves, based on the latest reports of the
-   * nodes.
+   * Returns the state of all data directories and replica moves, based on what the nodes have last
+   * reported about themselves.
    *
    * @throws IllegalStateException if this node has no placement table yet
    */

@@ -9,12 +9,14 @@ import java.util.function.Predicate;
 
 /**
  * The readiness condition that checks whether this node can reach a quorum of the groups' peers.
- * Having a known leader is not sufficient, because a node may be able to receive messages although
- * it cannot send any.
+ * Having a known leader is not sufficient, because a node may still receive the leader's messages
+ * although it cannot send any messages itself.
  *
- * <p>A node that can reach a majority of the data directories stays ready even if some event
- * groups, but not all, have no quorum. Otherwise a single group without a quorum would remove all
- * nodes from the load balancer, and so make the healthy groups unavailable too.
+ * <p>A node stays ready if it can reach a quorum of at least one event group, and a majority of all
+ * data directories that hold replicas of event groups. If every group needed a quorum, a single
+ * group without a quorum would remove all nodes from the load balancer, and so make the healthy
+ * groups unavailable too. A node that can reach a quorum of every event group always passes the
+ * check.
  *
  * <p>An event group is a Raft group that stores a share of the event store's entities, and a
  * machine group is a Raft group that runs a state machine of the application. The placement group

@@ -28,12 +28,13 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
    *
    * @param name the name of the group
    * @param node the name of the node with the chosen replica
-   * @param last the position of the last entry in the chosen replica's log, or empty if no replica
-   *     is left and the group starts empty. All writes of higher terms are missing from the
-   *     replica, even if they have lower indexes
+   * @param last the term and index of the last entry in the chosen replica's log, or empty if no
+   *     replica is left and the group starts empty. The replica lacks every entry with a higher
+   *     term, even if that entry has a lower index
    * @param lastWrite the timestamp of the last event or durable state that the replica knows to be
-   *     committed, or empty if there is no such write near the end of its log. Unless the replica
-   *     is {@code damaged}, it has every write that was acknowledged before this time
+   *     committed. It is empty if there is no such write near the end of the replica's log, or if
+   *     the replica's node did not respond. Unless the replica is {@code damaged}, it has every
+   *     write to this group that was acknowledged before this time
    * @param damaged true if the chosen replica has itself lost data
    */
   public record Group(

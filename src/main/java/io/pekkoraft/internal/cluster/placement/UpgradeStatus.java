@@ -53,7 +53,8 @@ public record UpgradeStatus(int active, List<Node> nodes) {
 
   /**
    * Returns the format version that finalizing the upgrade would activate. This is the newest
-   * version that any node supports, and at least the active version.
+   * version that at least one reachable node supports, but never less than the active version.
+   * {@link #obstacle} checks whether all nodes support it.
    */
   public int target() {
     return nodes.stream()

@@ -33,12 +33,12 @@ record DeletionMarker(String group, ChecksummedFile file) {
   }
 
   /**
-   * The information about a deleted group that a new group with the same name needs, in order to
-   * ignore the remaining peers of the deleted group and to start above its terms and log indexes,
-   * which applications may use as fencing tokens.
+   * The information about a deleted group that a new group with the same name needs. The new group
+   * must ignore the remaining peers of the deleted group. It must also start above the deleted
+   * group's terms and log indexes, because applications may use these numbers as fencing tokens.
    *
    * @param id the id of the deleted group, whose peers may still run on other nodes; {@link
-   *     GroupId#NONE} if no other node can run the group
+   *     GroupId#NONE} if the id is unknown, or if no other node can run the group
    * @param highestNumber the highest term or log index of the deleted group that was stored on this
    *     node. It is 0 in a file that version 0.3.0 wrote
    */

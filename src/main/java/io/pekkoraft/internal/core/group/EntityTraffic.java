@@ -14,10 +14,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Counts the writes to the replicated journal (this library's Pekko Persistence plugin), by entity
- * type. A write is counted on the node that sends it. The failures and latencies are therefore
- * those that the application sees, and the sum over all nodes counts each write once. This class is
- * thread-safe.
+ * Counts, by entity type, the events and durable states that the application writes through this
+ * library's Pekko Persistence plugins. A write is counted on the node that sends it. The failures
+ * and latencies are therefore those that the application sees, and the sum over all nodes counts
+ * each write once. This class is thread-safe.
  */
 public final class EntityTraffic implements Extension {
   private static final ExtensionKey<EntityTraffic> ID =

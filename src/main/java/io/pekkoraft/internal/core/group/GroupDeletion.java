@@ -30,9 +30,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Erasing the peers one by one is not enough, for two reasons. First, after a crash during the
  * deletion, two remaining peers out of three would continue the old group. Second, a founding
  * member (one of the initial peers) of a new group with the same name might contact a node that
- * still runs the old group. The old group would know a peer with that id but with other data, and
- * would report this mismatch. The member would conclude that it had lost its own disk, and would
- * never bootstrap a group again (see {@code GroupFormation}).
+ * still runs the old group. The old group would reply that it knows this peer id with a different
+ * disk. The member would conclude that it belongs to the old group and has lost its disk, so it
+ * would never bootstrap the new group (see {@code GroupFormation}).
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
  * starting until all data is erased. Afterwards, the marker provides new founding members with the
@@ -94,8 +94,8 @@ public final class GroupDeletion {
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);
     peers.addAll(PeerStorage.peersWithSnapshots(group, settings));
-    // Exclude the peers of other nodes, because several nodes may keep their journals in one shared
-    // database.
+    // Exclude the peers that are located on other nodes. Several nodes may keep their journals in
+    // one shared database, so this node could otherwise erase the journals of those peers.
     RaftNode.find(system).ifPresent(node -> peers.removeIf(peer -> isElsewhere(peer, node)));
     peers.addAll(PeerStorage.peersInEmbeddedJournal(system, group, settings));
     return peers;

@@ -62,11 +62,10 @@ final class JournalConfigCheck implements Extension {
 
   /**
    * Warns once that the peers write to disk although the application's default journal is an
-   * in-memory journal.
+   * in-memory journal. The author of a test may expect the peers to stay in memory too.
    *
-   * <p>The peers do not switch to the in-memory journal automatically, because applications that
-   * keep only snapshots or durable states use {@code inmem} in production. The author of a test,
-   * however, may expect the peers to stay in memory too.
+   * <p>The peers do not switch to the in-memory journal automatically, because an application that
+   * keeps only snapshots or durable states may use {@code inmem} in production.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");

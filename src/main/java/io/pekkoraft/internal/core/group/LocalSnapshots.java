@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Provides a backup with an up-to-date snapshot of a group, taken by a peer in this actor system.
+ * Obtains an up-to-date snapshot of a group from a peer in this actor system, for use in a backup.
  * This class is thread-safe.
  *
  * <p>The peer's latest snapshot may be hours old, and the peer may be a follower that lags behind.

@@ -30,8 +30,8 @@ public final class MetricsExtension implements Extension {
   /**
    * Creates and starts the factory, so that an invalid setting is reported before any peer starts.
    *
-   * @throws IllegalArgumentException if {@code pekko-raft.monitoring.metrics} does not name a
-   *     factory, or a setting of the factory is invalid
+   * @throws IllegalArgumentException if the factory that {@code pekko-raft.monitoring.metrics}
+   *     selects cannot be created, or a setting of the factory is invalid
    */
   static void initialize(ActorSystem<?> system) {
     ID.apply(system);

@@ -18,8 +18,8 @@ public abstract class MovableStateMachine<S> extends StateMachine<S> implements 
   public abstract void erase(ActorSystem<?> system, String group, PeerId peer);
 
   /**
-   * Durably assigns the stored data to a new group, even if the data is newer than the entries that
-   * the peer has applied. This method blocks.
+   * Durably assigns the data on disk to a new group. All stored data is kept, even if it includes
+   * the effects of log entries that the surviving peer has not applied. This method blocks.
    *
    * @return the initial state of the new group
    */

@@ -50,7 +50,7 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
 
   /**
    * Returns a new group whose only founding member is {@code peer}, a survivor of the former group.
-   * The peer keeps its incarnation, which is the id of its life on one disk.
+   * The peer keeps its incarnation, which is an id that changes when a peer loses its disk.
    */
   public static NewGroup ofSurvivor(String name, GroupId id, PeerId peer, PeerIdentity before) {
     return new NewGroup(
@@ -105,8 +105,9 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
    * Returns the journal events that move a surviving peer into the new group while keeping its
    * snapshot and log. This method is for callers that do not have the state machine, and therefore
    * cannot apply the log and write a snapshot. The survivor applies the log itself at its next
-   * start, and then continues at the index {@code newStart}, which must exceed all terms and
-   * indexes of the former group (see {@link NewStart}).
+   * start, and then continues at the index {@code newStart}. That index must exceed all terms and
+   * indexes of the former group, because applications may use these numbers as fencing tokens (see
+   * {@link NewStart}).
    */
   public List<PeerEvent> fromLog(PeerId survivor, LogIndex newStart) {
     return List.of(

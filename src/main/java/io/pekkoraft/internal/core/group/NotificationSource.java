@@ -77,9 +77,9 @@ public final class NotificationSource<T>
       Attributes attributes) {
     var logic = new Logic();
     // Subscribe here rather than in preStart, which runs later. SubscriptionRegistry must know of
-    // the subscription when the stream's run() returns. The registry then delays the commands that
-    // are proposed afterwards until the subscription is open, so that the subscriber does not miss
-    // their notifications.
+    // the subscription when the stream's run() returns. If the subscription has no start index, the
+    // registry then delays newly proposed commands until the subscription is open, so that the
+    // subscriber does not miss their notifications.
     logic.subscribe(start.get());
     return Pair.create(logic, logic.opened.copy());
   }

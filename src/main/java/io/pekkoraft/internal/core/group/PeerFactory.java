@@ -50,7 +50,8 @@ public final class PeerFactory {
   /**
    * Generates the seeds for the peers' random number generators. The seeds differ even between
    * nodes that start at the same moment. This matters because the peers generate group ids and
-   * incarnations (the id of a peer's life on one disk), which must be unique.
+   * incarnations, which must be unique. An incarnation is an id that a peer chooses whenever it
+   * starts with an empty disk.
    */
   private static final SecureRandom SEEDS = new SecureRandom();
 
@@ -145,10 +146,10 @@ public final class PeerFactory {
             MemoryBudget.get(system),
             // A node can be closed for writes, so that a standby cluster can take over (see
             // WriteGate). The leader of a machine group (a group that ClusterRaft manages) then
-            // rejects all commands. The leader of a group of the event store (the replicated Pekko
-            // Persistence journal) must not do so. Such a group has an actor that proposes all its
-            // commands, and that actor rejects client writes itself. It must still be able to
-            // propose its own internal commands, because reads depend on them.
+            // rejects all commands. In a group of the event store (the replicated Pekko Persistence
+            // journal), the leader keeps accepting commands. A single actor proposes all commands
+            // of such a group, and that actor rejects the writes of clients itself while it
+            // continues to propose internal commands.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
@@ -306,9 +307,9 @@ public final class PeerFactory {
 
   /**
    * Checks that {@code group} is a valid name for a plain group (a group whose peers the
-   * application spawns itself), so that the group may be deleted. Also reserves the name, so that
-   * it cannot be given in the meantime to a machine group (a group that {@code ClusterRaft} places
-   * on the nodes).
+   * application spawns itself), so that the group may be deleted. Also reserves the name for a
+   * plain group, so that this actor system cannot give it to a machine group (a group that {@code
+   * ClusterRaft} places on the nodes).
    *
    * @throws IllegalArgumentException if the name is invalid, is reserved for the event store (this
    *     library's replicated Pekko Persistence journal), or belongs to a machine group

@@ -145,8 +145,8 @@ public final class PeerStorage {
   /**
    * Checks that bootstrapping a group will not silently replace a lost group with an empty group.
    * After the journal has lost writes, a group that has lost all its events looks exactly like a
-   * new group. The check applies if all founding members (the group's initial peers) use this
-   * node's embedded journal.
+   * new group. Call this method only if all founding members (the group's initial peers) run on
+   * this node. Only the embedded journal is checked.
    *
    * @throws IllegalStateException if no founding member has events, and the journal has detected a
    *     loss of writes that no operator has accepted with {@code pekko-raft recover}
@@ -175,7 +175,7 @@ public final class PeerStorage {
   }
 
   /**
-   * Returns the peers of the group for which the embedded journal has stored events. Returns an
+   * Returns the peers of the group that currently have events in the embedded journal. Returns an
    * empty list if the group uses another journal plugin, whose persistence ids cannot be listed.
    * This method may block.
    */
@@ -204,7 +204,10 @@ public final class PeerStorage {
         .toList();
   }
 
-  /** Returns true if the embedded journal has ever stored events of the peer. */
+  /**
+   * Returns true if the embedded journal has ever stored events of the peer, even if they have
+   * since been deleted.
+   */
   public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
     return WalExtension.hasEverStored(system, PeerPersistence.persistenceId(group, id));
   }

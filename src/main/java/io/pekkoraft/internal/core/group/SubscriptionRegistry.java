@@ -69,8 +69,8 @@ public final class SubscriptionRegistry implements Extension {
   }
 
   /**
-   * Sends a command as soon as the subscriptions to {@code group} that were started before it are
-   * open. Delayed commands are sent in their original order.
+   * Sends a command as soon as the earlier subscriptions to {@code group} that start "from now on"
+   * have opened or failed. Delayed commands are sent in their original order.
    */
   public <R> CompletionStage<R> whenOpen(String group, Supplier<CompletionStage<R>> send) {
     if (order.isIdle(group)) {

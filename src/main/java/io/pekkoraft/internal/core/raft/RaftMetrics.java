@@ -79,8 +79,8 @@ public interface RaftMetrics {
   default void appended(int entries, long bytes) {}
 
   /**
-   * Called when a write to this peer's journal has become durable. The write took {@code nanos}
-   * nanoseconds.
+   * Called when a write to the storage that holds this peer's term, vote and log has become
+   * durable. The write took {@code nanos} nanoseconds.
    */
   default void written(long nanos) {}
 
@@ -96,7 +96,7 @@ public interface RaftMetrics {
 
   /**
    * Called when this peer has rejected a subscriber's poll because it no longer has the requested
-   * values. Another peer may still have them.
+   * notifications. Another peer may still have them.
    */
   default void subscriberTooLate() {}
 

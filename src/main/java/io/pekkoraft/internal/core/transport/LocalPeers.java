@@ -42,9 +42,9 @@ public interface LocalPeers {
   boolean tell(String group, PeerId to, PeerEnvelope envelope);
 
   /**
-   * Returns the id of the group with the given name to which this node's peer belongs. Returns
-   * {@link GroupId#NONE} if no peer of the group runs on this node, or if that peer is still
-   * recovering or joining.
+   * Returns the {@link GroupId} of the local peer's group, which distinguishes that group from
+   * other groups with the same name. Returns {@link GroupId#NONE} if no peer of the group runs on
+   * this node, or if that peer is still recovering or joining.
    */
   default GroupId groupIdOf(String group) {
     return GroupId.NONE;

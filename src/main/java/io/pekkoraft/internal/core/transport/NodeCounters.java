@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
  * since it started. A message is addressed to a peer (a member of a Raft group), to a service (a
  * named request handler), or to the node itself.
  *
- * @param unknownSenders the number of messages from an unknown node, or from an address other than
- *     the known address of the sending peer
+ * @param unknownSenders the number of messages from a node that is unknown or may not send such a
+ *     message, or from an address other than the known address of the sending peer
  * @param unknownReceivers the number of messages for a peer or service that does not run on this
  *     node
  * @param late the number of duplicate requests, and of replies to requests that were no longer in

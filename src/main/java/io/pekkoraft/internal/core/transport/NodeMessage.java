@@ -12,9 +12,9 @@ import java.util.List;
  * delayed, duplicated or reordered.
  *
  * <p>A message is addressed to a <em>peer</em> (one member of a Raft group), to a <em>service</em>
- * (a named handler on the node, such as that of the event store), or to the node itself, as in the
- * case of a ping. A node is identified by its address, and each run of a node has a <em>uid</em>,
- * which changes when the node restarts.
+ * (a named request handler on the node), or to the node itself, as in the case of a ping. A node is
+ * identified by its address, and each run of a node has a <em>uid</em>, which changes when the node
+ * restarts.
  */
 public sealed interface NodeMessage {
   /** Returns the address of the sending node. */
@@ -74,7 +74,7 @@ public sealed interface NodeMessage {
    * Carries a client's request, such as a command or a query, to a peer on the receiving node.
    *
    * @param groupId the id that the sending node expects the group to have, or {@link GroupId#NONE}
-   *     if a group with any id may answer
+   *     if a group with any id may answer. The id distinguishes groups that have the same name
    * @param deletedGroupId the id of an earlier group with the same name that must not answer,
    *     because the sending node has deleted it, or {@link GroupId#NONE} if there is no such group
    * @param request the request, serialized by {@code ClientMessageFormat}

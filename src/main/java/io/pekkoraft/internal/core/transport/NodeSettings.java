@@ -30,11 +30,10 @@ public record NodeSettings(
     int maxPending,
     boolean acceptNewcomers) {
   /**
-   * How long a heartbeat or a heartbeat reply is delayed, so that it can share one message with the
-   * heartbeats and replies that other groups send to the same node. The value is one tick of
-   * Pekko's scheduler. Because both the heartbeat and its reply may be delayed, a leader's lease
-   * (the period after an acknowledged heartbeat in which the leader may serve reads without
-   * contacting its followers) is effectively shortened by up to twice this time.
+   * How long a heartbeat or a heartbeat reply may be delayed, so that it can share one message with
+   * the heartbeats and replies that other Raft groups send to the same node. The value is one tick
+   * of Pekko's scheduler. Because both a heartbeat and its reply may be delayed, a leader may
+   * receive the reply up to twice this time later.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 

@@ -23,19 +23,19 @@ import org.apache.pekko.actor.Address;
  * <p>The address of a peer comes from one of three sources, in this order of precedence:
  *
  * <ul>
- *   <li>A <em>listed</em> peer is known to the {@link PeerLocator} of its group, which is either a
- *       fixed map from the application or the library's own record of where it has placed the
- *       group.
+ *   <li>A <em>listed</em> peer is known to the {@link PeerLocator} of its group. A locator is
+ *       either a fixed map from the application or the library's own record of where it has placed
+ *       the group.
  *   <li>An <em>announced</em> peer was reported by its own node. Announcements are accepted only if
  *       {@code pekko-raft.node.accept-newcomers} is on.
- *   <li>A <em>discovered</em> member was reported by another node of the group (see {@code
- *       PeerDiscovery}). The node of a discovered member may send only messages that concern that
- *       group.
+ *   <li>A <em>discovered</em> peer, also called a discovered member, was reported by another node
+ *       of the group (see {@code PeerDiscovery}). Such a report does not give the peer's node
+ *       access to other groups.
  * </ul>
  *
- * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
- * peers. A client becomes <em>active</em> with its first message, and from then on is among the
- * nodes that the failure detector pings.
+ * A locator can also list <em>clients</em>: nodes that may send requests even if they run no peers.
+ * A client becomes <em>active</em> with its first message, and from then on is among the nodes that
+ * the failure detector pings.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
@@ -65,7 +65,10 @@ public final class PeerAddresses {
   /** The nodes in {@link #allowedClients} that have sent a message. */
   private final Set<Address> activeClients = ConcurrentHashMap.newKeySet();
 
-  /** The nodes of listed and announced peers, and the active clients, keyed by address string. */
+  /**
+   * The nodes on which peers may run according to the locators, the nodes of announced peers, and
+   * the active clients, keyed by address string.
+   */
   private volatile Map<String, Address> nodes = Map.of();
 
   public synchronized void useLocator(String group, PeerLocator locator) {
@@ -218,7 +221,8 @@ public final class PeerAddresses {
   }
 
   /**
-   * Returns the nodes of all known peers, and the active clients, as of the last {@link #refresh}.
+   * Returns the nodes on which peers may run according to the locators, the nodes of announced and
+   * discovered peers, and the active clients, as of the last {@link #refresh}.
    */
   public Collection<Address> nodes() {
     return Stream.concat(nodes.values().stream(), discoveredNodes.values().stream())
@@ -227,9 +231,9 @@ public final class PeerAddresses {
   }
 
   /**
-   * Returns the node with the given address string, or empty unless that node runs a listed or
-   * announced peer or is an allowed client. As a side effect, an allowed client becomes active, so
-   * that {@link #nodes()} includes it.
+   * Returns the node with the given address string if a locator names it as a possible node of
+   * peers or as a client, or if the node runs an announced peer. Otherwise returns empty. As a side
+   * effect, a client becomes active, so that {@link #nodes()} includes it.
    */
   public Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
@@ -272,9 +276,9 @@ public final class PeerAddresses {
   }
 
   /**
-   * Adds addresses to {@code index}, keyed by their string form. This method uses a plain loop
-   * because it runs about ten times a second: often enough for its cost to matter, but too rarely
-   * for the JIT compiler to optimize it soon.
+   * Adds addresses to {@code index}, keyed by their string form. This method uses a loop instead of
+   * a stream because {@link #refresh} runs about ten times a second, which is often enough for the
+   * cost to matter, but too rarely for the JIT compiler to optimize the code soon.
    */
   private static void addByString(Map<String, Address> index, Collection<Address> addresses) {
     for (var address : addresses) {

@@ -36,17 +36,19 @@ public interface PeerLocator {
   }
 
   /**
-   * Returns true if no request depends on the group, because the group does not serve requests yet
-   * or no longer serves them. The node's health checks ignore such a group.
+   * Returns true if the group cannot be expected to serve requests, because it is still being
+   * bootstrapped or because the application has initialized its state machine on too few nodes for
+   * a quorum. The node's health checks ignore such a group.
    */
   default boolean isInactive(String group) {
     return false;
   }
 
   /**
-   * Returns true if the groups of this locator have a dedicated readiness check, which decides
-   * whether an unreachable quorum makes this node not ready. The general health check of each peer
-   * then leaves that decision to the dedicated check.
+   * Returns true if a separate readiness check ({@code QuorumCondition}) considers all groups of
+   * this locator together, and decides whether an unreachable quorum makes this node not ready. The
+   * node's other checks then do not fail merely because a peer of these groups cannot reach a
+   * quorum.
    */
   default boolean checksQuorums() {
     return false;

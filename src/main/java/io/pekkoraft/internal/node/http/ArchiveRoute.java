@@ -37,11 +37,12 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code ranges} returns the periods of time that can be restored.
  *   <li>{@code address} returns the archive's location, so that the tool can read the archive
  *       directly.
- *   <li>{@code damage} reports a corrupt or missing file that the tool has found in the archive.
- *       The body is an {@link ArchiveDamage}.
- *   <li>{@code undelete} re-creates a deleted entity. The body is an {@link UndeleteRequest} in
- *       CBOR. The status is 409 if the entity exists.
- *   <li>{@code claim} lets this cluster write to the archive although its ownership check has
+ *   <li>{@code damage} tells the cluster about a corrupt or missing file that the tool has found in
+ *       the archive. The body is an {@link ArchiveDamage}.
+ *   <li>{@code undelete} re-creates a deleted entity from data that the tool has read from the
+ *       archive. The body is an {@link UndeleteRequest} in CBOR. The status is 409 if the entity
+ *       exists.
+ *   <li>{@code claim} lets this cluster write to the archive although the ownership check has
  *       failed. That check prevents two copies of a cluster from writing to the same location. The
  *       status is 409 if the check has not failed.
  *   <li>{@code base} requests a new base backup, which is a full backup in the archive.

@@ -27,11 +27,13 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * The HTTP routes with which an operator lists and reads the entities in the event store (the
  * replicated journal). The web console and {@code pekko-raft ctl} call the routes, and {@link
- * EntityReader} performs the reads. The POST routes return application data, so they require the
- * admin token, if one is configured.
+ * EntityReader} performs most of the reads. The POST routes return application data, so they
+ * require the admin token (a shared secret under {@code pekko-raft.http}), if one is configured.
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field. Each
- * body may also have a {@code "namespace"}, which selects the entities of one tenant.
+ * body may also have a {@code "namespace"}, which selects the entities of one tenant. {@code
+ * "from"} is a sequence number: the lowest to return for events, and the highest for snapshots.
+ * {@code "after"} takes the position at which the previous page ended.
  *
  * <pre>
  *   GET  /raft/entities/namespaces                                   the names of the namespaces

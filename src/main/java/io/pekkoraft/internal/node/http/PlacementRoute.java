@@ -34,27 +34,30 @@ import org.apache.pekko.http.javadsl.server.Route;
  * the current placement, in which the requested change may not be visible yet:
  *
  * <pre>
- *   GET  /              returns the replicas and leaders of each node, and the current moves
+ *   GET  /              returns the replicas and leaders on each node, and the replicas that are
+ *                       being moved
  *   POST /drain         {"node": NAME} moves all replicas of a node to other nodes
  *   POST /undrain       {"node": NAME} allows a drained node to hold replicas again
  *   POST /replicas      {"replicas": N} changes the number of replicas of all groups
- *   POST /pause         prevents new replica moves and leadership transfers
- *   POST /resume        allows replica moves and leadership transfers again
+ *   POST /pause         pauses the automatic moving of replicas and leaders
+ *   POST /resume        resumes the automatic moving of replicas and leaders
  *   POST /declare-lost  {"node": NAME} re-creates the replicas of a dead node on other nodes
  *   POST /recover       {"lost": [NAME], "plan": ID} executes a plan from /recovery-plan
  * </pre>
  *
- * <p>The remaining routes have their own response types:
+ * The remaining routes have their own response types:
  *
  * <pre>
  *   POST /recovery-plan     {"lost": [NAME]} returns a plan for recovering the groups that have
- *                           lost their quorum, and changes nothing
+ *                           no quorum without the lost nodes, and changes nothing
  *   POST /delete-group      {"group": NAME, "inUse": false} deletes a machine group, which is a
- *                           group that runs an application's state machine
+ *                           group that runs an application's state machine. With "inUse": true,
+ *                           the group is deleted even if a running node uses it
  *   GET  /upgrade           returns the format versions of the cluster and its nodes
  *   POST /finalize          finalizes an upgrade, and returns the format versions
  *   POST /erase             {"id": UUID, "entity"?, "namespace"?, "force"?} makes all nodes remove
- *                           deleted data from their files, and returns their progress
+ *                           deleted data from their files, and returns their progress. The
+ *                           fields are described in {@link ErasureRequest}
  *   POST /erasure           {"id": UUID} returns the progress of an earlier /erase request
  *   POST /release-outvoted  {"node": NAME} allows a node to delete the files that it has kept of
  *                           replicas whose data differed from the majority

@@ -34,14 +34,15 @@ import org.apache.pekko.http.javadsl.server.Route;
  * instance is the part of a projection that has one {@code ProjectionId}, and has its own offset. A
  * rebuild lets a projection process all events again, and fills new rows beside the view's old rows
  * until readers switch to the new rows. {@link ProjectionAdmin} performs the changes and describes
- * each of them.
+ * each of them, including the effect of {@code force}. {@link ProjectionReader#rows} describes the
+ * fields of the {@code rows} route.
  *
  * <p>{@code GET /raft/projections} lists all projections. It does not require the admin token (a
- * shared secret under {@code pekko-raft.http}), so its response omits texts that come from the
- * application. The other routes use POST, are under {@code /raft/projections/}, identify the
- * projection by the query parameter {@code name}, and require the admin token, if one is
- * configured. Row keys are sent in the body, because they may be personal data and proxies log
- * URLs.
+ * shared secret under {@code pekko-raft.http}), so its response omits texts that could reveal
+ * application data, such as exception messages and tags. The other routes use POST, are under
+ * {@code /raft/projections/}, identify the projection by the query parameter {@code name}, and
+ * require the admin token, if one is configured. Row keys are sent in the body, because they may be
+ * personal data and proxies log URLs.
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field, and
  * the typical error status or the purpose:
@@ -49,19 +50,22 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <pre>
  *   status
  *   pause, resume    {"instance"?}
- *   rebuild          {"force"?}              409 if the source may no longer have all events
+ *   rebuild          {"force"?}              409 if the projection's source may no longer have
+ *                                            all events
  *   cancel-rebuild                           409 if no rebuild is in progress
  *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
  *                                            does not read all tags and entity types
  *                                            from which the old rows were filled
  *   roll-back                                lets an older release of the application
  *                                            overwrite the rows of a newer release
- *   drop                                     409 unless each instance is paused or stopped
- *   retire           {"instance", "force"?}  gives up an instance that is no longer used; 409
+ *   drop                                     removes the projection and its view; 409 unless
+ *                                            each instance is paused or stopped
+ *   retire           {"instance", "force"?}  declares that an instance is no longer used; 409
  *                                            if it may be running, or has unprocessed events
- *   skip             {"instance", "offset"}  409 unless the instance is failing at this offset
+ *   skip             {"instance", "offset"}  skips an event; 409 unless the instance is failing
+ *                                            at this offset
  *   skipped                                  lists the events that the projection has skipped
- *   set-offset       {"instance", "after" or "from", "force"?}
+ *   set-offset       {"instance", "after" (an offset) or "from" (a time), "force"?}
  *   rows             {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
  *   row, delete-row  {"table"?, "key"}       404 if there is no such row
  * </pre>
@@ -172,8 +176,7 @@ final class ProjectionsRoute extends AdminDirectives {
 
   /**
    * Returns the parts of a row key, or fails the request with status 400 if a part is null or is
-   * not valid Unicode. The store would also reject such a key, but its error would be logged with
-   * the key, which may be personal data.
+   * not valid Unicode. The error message does not contain the key, which may be personal data.
    */
   private static List<String> validKey(List<String> parts) {
     for (var part : parts) {

@@ -161,8 +161,9 @@ public final class RaftHttp {
 
   /**
    * Returns the Pekko HTTP settings for the server. Pekko HTTP's idle timeout also closes
-   * connections that are waiting for a response. If necessary, this method therefore raises the
-   * idle timeout above the timeout of a membership change, which is the longest-running request.
+   * connections that are waiting for a response, and a request for a membership change may wait for
+   * a long time. If necessary, this method therefore raises the idle timeout above the timeout of
+   * such a change.
    */
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));

@@ -63,9 +63,9 @@ final class RepairRoute extends AdminDirectives {
             concat(
                 path("preview-cleanup", () -> adminRead(preview)),
                 path("cleanup", () -> adminPost(cleanup)),
-                // Authorize this preview like a change, so that a server that is configured as
-                // read-only rejects it. The preview runs the application's deserializers on bytes
-                // from the caller.
+                // This preview runs the application's deserializers on bytes from the caller. It is
+                // therefore authorized like a change, so a server that is configured as read-only
+                // rejects it.
                 path(
                     "preview-replacement",
                     () -> adminPost(AuditLog.WITHOUT_BODY, previewReplacement)),

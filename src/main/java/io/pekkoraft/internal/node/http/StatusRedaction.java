@@ -56,9 +56,9 @@ record StatusRedaction(boolean isActive) {
           Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
 
   /**
-   * The kinds of problems whose {@link Problem#advice advice} may be sensitive, so that only the
-   * advice is replaced. Their {@link Problem#text text} is written for the health checks and only
-   * describes what a node is waiting for, so any client may see it.
+   * The kinds of problems in which only the {@link Problem#advice advice} may be sensitive, and is
+   * therefore replaced. Their {@link Problem#text text}, such as "This node can't start.", is shown
+   * to any client.
    */
   private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);
 

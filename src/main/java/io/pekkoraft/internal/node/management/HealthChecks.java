@@ -11,8 +11,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Runs the checks of {@link Health} for Pekko Management. Pekko Management calls the checks
- * whenever this library is on the class path, so they always pass while the application has not
- * started to use the library.
+ * whenever this library is on the class path, even if the application does not use the library.
+ * This class therefore reports success until the application has started to use the library.
  */
 final class HealthChecks {
   private HealthChecks() {}

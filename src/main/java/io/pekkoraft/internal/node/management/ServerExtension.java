@@ -16,9 +16,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A Pekko extension that starts the library's HTTP server (console, admin routes and monitoring)
- * when the actor system starts, if {@code pekko-raft.http.port} is set. Every actor system loads
- * this class, and Pekko HTTP is an optional dependency, so the class must not load Pekko HTTP if
- * the setting is {@code off}.
+ * when the actor system starts, unless {@code pekko-raft.http.port} is {@code off}. No server is
+ * started in a test that uses Pekko's in-memory persistence plugins (see {@link TestPlugins}).
+ * Every actor system loads this class, and Pekko HTTP is an optional dependency, so the class must
+ * not load Pekko HTTP if the setting is {@code off}.
  */
 public final class ServerExtension extends AbstractExtensionId<Extension> {
   private static final String PORT = "pekko-raft.http.port";

@@ -38,9 +38,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * StoredEntities} use this class. It works on any node, and reads one namespace, which is the set
  * of persistence ids and tags of one tenant.
  *
- * <p>No event handler runs, so an entity does not have to be started, and its classes do not have
- * to be on the class path. The class is thread-safe. The returned stages complete on a dispatcher
- * on which callbacks may block.
+ * <p>No event handler runs, so an entity does not have to be started. Only {@link #deserialize}
+ * needs the entity's classes on the class path. This class is thread-safe. The returned stages
+ * complete on a dispatcher on which callbacks may block.
  */
 public final class EntityReader {
   /** The maximum {@code limit} of a page. */

@@ -16,12 +16,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * HTTP routes use this class. It works on any node, and is thread-safe.
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
- * this class only to intervene, for example to empty a node before removing it.
+ * this class only to intervene, for example to empty a node before removing it. A node counts as
+ * lost when it has not responded for {@code pekko-raft.placement.lost-after}.
  *
- * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. The stage that a
- * change returns fails with a {@link io.pekkoraft.RaftException} if the placement group has no
- * quorum. It fails with an {@link IllegalStateException} if the event store has not yet started on
- * enough nodes ({@code pekko-raft.placement.replicas}).
+ * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. Except for
+ * {@link #recover}, the methods that make a change return a stage that fails with a {@link
+ * io.pekkoraft.RaftException} if the placement group has no quorum. The stage fails with an {@link
+ * IllegalStateException} if no placement has been stored yet, which first requires Pekko Raft to
+ * start on enough nodes ({@code pekko-raft.placement.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;
@@ -31,8 +33,8 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Returns a {@code PlacementAdmin} for the actor system. This starts the event store if it is not
-   * running yet.
+   * Returns a {@code PlacementAdmin} for the actor system. This starts Pekko Raft on this node if
+   * it is not running yet.
    *
    * @throws IllegalStateException if the actor system runs without Pekko Cluster
    */
@@ -66,7 +68,8 @@ public final class PlacementAdmin {
    *
    * @param node the name of the node, as set in {@code pekko-raft.placement.node-name}
    * @return a stage that completes when the change is stored, which is before the replicas move. It
-   *     fails with an {@link IllegalArgumentException} if there is no such node
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or if the node is
+   *     lost
    */
   public CompletionStage<Done> drain(String node) {
     return operations.setDraining(Objects.requireNonNull(node, "node must not be null"), true);
@@ -77,7 +80,7 @@ public final class PlacementAdmin {
    *
    * @param node the name of the node, as set in {@code pekko-raft.placement.node-name}
    * @return a stage that completes when the change is stored. It fails with an {@link
-   *     IllegalArgumentException} if there is no such node
+   *     IllegalArgumentException} if there is no such node, or if the node is lost
    */
   public CompletionStage<Done> undrain(String node) {
     return operations.setDraining(Objects.requireNonNull(node, "node must not be null"), false);
@@ -87,14 +90,15 @@ public final class PlacementAdmin {
    * Changes the number of replicas of all groups, including the placement group, while the groups
    * keep serving requests. Each group gains or loses one replica at a time. A replica is not
    * removed while the group's other replicas have no reachable quorum. {@link #status} is
-   * {@linkplain PlacementStatus#balanced balanced} when all groups have the new number of replicas.
+   * {@linkplain PlacementStatus#balanced balanced} only when all groups have the new number of
+   * replicas.
    *
    * @param replicas the new number, from 1 to 9. Three replicas tolerate the failure of one node,
    *     and five tolerate the failure of two nodes
    * @return a stage that completes when the number is stored. It fails with an {@link
-   *     IllegalArgumentException}, and nothing is changed, if the number is out of range, if fewer
-   *     than {@code replicas} nodes with a data directory are up, or if a group has no reachable
-   *     quorum
+   *     IllegalArgumentException}, and nothing is changed, if the number is out of range. A number
+   *     that differs from the current number is also rejected if fewer than {@code replicas} nodes
+   *     with a data directory are up and not draining, or if a group has no reachable quorum
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return operations.setReplicas(replicas);
@@ -129,10 +133,13 @@ public final class PlacementAdmin {
    * their quorum, and the best remaining replica of each group. This method changes nothing and
    * needs no quorum. Pass the plan's id to {@link #recover} to execute it.
    *
-   * @param lostNodes the names of the nodes whose data is permanently lost
-   * @return the plan. The stage fails with an {@link IllegalArgumentException} unless {@code
-   *     lostNodes} are exactly the nodes that do not respond. It fails with an {@link
-   *     IllegalStateException} if a remaining replica of an affected group does not respond
+   * @param lostNodes the names of the nodes whose data is permanently lost. They must include every
+   *     node with a data directory that does not respond, unless an earlier recovery has already
+   *     named that node
+   * @return the plan. The stage fails with an {@link IllegalArgumentException} if such a node is
+   *     missing from {@code lostNodes}, or if a named node is unknown or still responds. It fails
+   *     with an {@link IllegalStateException} if a remaining replica of an affected group does not
+   *     respond
    */
   public CompletionStage<RecoveryPlan> planRecovery(Set<String> lostNodes) {
     return operations.recovery().plan(Set.copyOf(lostNodes));

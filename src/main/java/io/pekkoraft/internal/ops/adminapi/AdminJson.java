@@ -22,8 +22,9 @@ import java.util.stream.Stream;
 
 /**
  * Converts the records of the admin HTTP interface to and from JSON. In addition to the rules of
- * {@link RecordJson}, it writes enum constants as lowercase words such as {@code under-replicated},
- * and adds derived values such as {@code summary} to the JSON of a {@link ClusterStatus}.
+ * {@link RecordJson}, it writes the constants of the enums that {@code Words} lists as lowercase
+ * words such as {@code under-replicated}, and adds derived values such as {@code summary} to the
+ * JSON of a {@link ClusterStatus}.
  */
 public final class AdminJson {
   private static final ObjectMapper MAPPER = builder().build();

@@ -21,25 +21,26 @@ import java.util.stream.Collectors;
  * versions may add record components.
  *
  * <p>The event store (the replicated journal) divides its entities among Raft groups, the <em>event
- * groups</em>. The <em>placement</em> assigns their replicas to nodes, and is stored in another
- * Raft group, the <em>placement group</em>.
+ * groups</em>. A <em>machine group</em> runs an application's state machine. The <em>placement</em>
+ * assigns the replicas of both kinds of group to nodes, and is stored in another Raft group, the
+ * <em>placement group</em>.
  *
  * @param self the name of the node that has collected the status
  * @param nodes the nodes of the cluster, sorted by name
- * @param groups the event groups, the placement group, and any other groups that have a peer on the
- *     collecting node
+ * @param groups the event groups, the placement group, the machine groups that have finished being
+ *     created, and any groups outside the placement that have a peer on the collecting node
  * @param moves the replicas that are being moved between nodes
  * @param paused whether the moving of replicas and leaders is paused
  * @param traffic the write traffic of the nodes that have responded, sorted by entity type
- * @param readers the running queries of the nodes that have responded, sorted by query. For each
- *     node, only the 100 queries with the most lag are included
+ * @param readers the lag of the running queries on the nodes that have responded, sorted by query.
+ *     For each node, only the 100 records with the most lag are included
  * @param lastBackup the last complete backup, as returned by {@code Backups.last}
  * @param archive the status of the archive (the continuous backup), as returned by {@code
  *     Backups.archive}
- * @param problems everything that is wrong, in this order: the errors of the cluster, with causes
- *     before their effects, then the problems of peers, then the warnings. A problem that a peer
- *     has in several groups is listed once. A peer's problem is omitted if a problem of its node
- *     explains it
+ * @param problems everything that is wrong. The problems of nodes come before the problems of
+ *     groups and peers that they may cause. The list is not sorted by severity. A problem that a
+ *     peer has in several groups is listed once. A peer's problem is omitted if a problem of its
+ *     node explains it
  */
 public record ClusterStatus(
     Instant time,
@@ -100,8 +101,8 @@ public record ClusterStatus(
   /**
    * The status of one node. Nodes without a data directory, which hold no replicas, are included.
    *
-   * @param name the node's {@code pekko-raft.placement.node-name}. If there is no event store, the
-   *     name is the id of the node's peer
+   * @param name the node's {@code pekko-raft.placement.node-name}. A node that the placement does
+   *     not know may instead be named after the id of one of its peers
    * @param down true if the node does not respond although the cluster still expects it to run. The
    *     value is false for a node without replicas that has left the cluster gracefully
    * @param replicas the number of replicas on the node, excluding a replica of the placement group
@@ -110,7 +111,7 @@ public record ClusterStatus(
    *     although it is up
    * @param disk the node's disk usage, or empty if the node has not reported it or keeps its data
    *     in memory
-   * @param info further details of the node, or empty unless the node runs the event store in a
+   * @param info further details of the node, or empty if none are known, as is the case without
    *     Pekko Cluster
    */
   public record Node(
@@ -188,8 +189,9 @@ public record ClusterStatus(
     }
 
     /**
-     * Returns true if the group cannot form a quorum without a replica whose disk is full. The
-     * group then serves only reads and requests that delete data.
+     * Returns true if the group is available, but its healthy replicas do not form a quorum, and at
+     * least one of the other replicas has a full disk. The group then serves only reads and
+     * requests that delete data.
      */
     public boolean refusesWrites() {
       return state != GroupState.UNAVAILABLE
@@ -284,8 +286,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns how many more nodes may fail, in the worst case, without any group losing its quorum.
-   * Returns 0 if a group already has no quorum.
+   * Returns how many more nodes may fail, in the worst case, while the healthy replicas of every
+   * group still form a quorum. Returns 0 if a group already has no such quorum.
    */
   public int toleratedFailures() {
     return toleratedFailures(Replica::node);

@@ -19,7 +19,9 @@ import java.util.Set;
  * its request with that value as {@code after} or {@code from}, even if the page was empty.
  *
  * <p>Ids, prefixes and tags are relative to the request's {@code namespace}, which separates the
- * entities of different tenants. A request without a namespace uses the default namespace. Offsets
+ * entities of different tenants. A request without a namespace uses the default namespace.
+ *
+ * <p>The offset of an event is its position in the order of all writes to the event store. Offsets
  * are sent as strings, because JavaScript and jq would round such large numbers.
  */
 public interface EntityApi {

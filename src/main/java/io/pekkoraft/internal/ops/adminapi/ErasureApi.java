@@ -12,19 +12,18 @@ import java.util.UUID;
  */
 public interface ErasureApi {
   /**
-   * A request that all nodes erase deleted data from their files now. The store retains deleted
-   * events until the projections have processed them, so each node waits for the projections before
-   * it starts erasing.
+   * A request that all nodes erase deleted data from their files now. For a limited time, the event
+   * store retains deleted events for the projections that have not processed them yet. Each node
+   * therefore waits for the projections before it starts erasing.
    *
    * @param id a new id for each erasure. Repeating a request with the same id does not start
    *     another erasure
    * @param namespace the namespace of {@code entity}, which identifies its tenant, or empty for the
    *     default namespace
    * @param entity the persistence id of a deleted entity, to wait only until the projections have
-   *     processed that entity's events. If empty, the erasure waits for the events of all deleted
-   *     entities
-   * @param force whether to proceed without waiting for the projections, which then miss the
-   *     deleted events
+   *     processed that entity's events. If empty, the erasure waits for all deleted events
+   * @param force whether to proceed without waiting for the projections. A projection then never
+   *     receives the deleted events that it has not processed yet
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   record ErasureRequest(

@@ -208,8 +208,9 @@ public final class ClusterErasure {
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
-    // If the write to the archive was rejected, waiting would not help. Report the archive as
-    // ABSENT (not working on the request) instead of ERASING, so that the caller stops waiting.
+    // If the cluster has been forbidden to write to the archive, waiting would not help. Report the
+    // archive as ABSENT (not working on the request) instead of ERASING, so that the caller stops
+    // waiting.
     var isRefused =
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;

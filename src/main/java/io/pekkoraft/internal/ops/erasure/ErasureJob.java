@@ -17,9 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The background job that decides when this node erases deleted data from its files, and that runs
- * the {@link ErasurePass} that does so. A pass starts when half of the time {@code erase-within}
- * has elapsed since the oldest deletion (see {@link ErasureSchedule}), or when an operator requests
- * an erasure (see {@link ClusterErasure}).
+ * the {@link ErasurePass} that does so. Deleted data must be erased within {@code
+ * pekko-raft.event-store.erase-within}. A pass normally starts when half of that time has elapsed
+ * since the oldest deletion (see {@link ErasureSchedule}), or when an operator requests an erasure
+ * (see {@link ClusterErasure}).
  *
  * <p>For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on
  * Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A step that fails is

@@ -254,11 +254,13 @@ final class ErasurePass {
   }
 
   /**
-   * Waits until the quarantine is empty, and then completes the pass by removing the erasure marks.
-   * This method deletes no database. It only permits the deletion of quarantined databases whose
-   * data differed from the majority, which the node would otherwise keep for an operator. The scrub
-   * deletes a quarantined database, and does so only when the database's group has a quorum of
-   * intact replicas.
+   * Completes the pass by removing the erasure marks if the quarantine is empty and all replicas
+   * are done. Otherwise the pass waits, or starts another round if the deadline is near.
+   *
+   * <p>This method does not empty the quarantine itself. The scrub deletes each quarantined
+   * database, and does so only when the database's group has a quorum of intact replicas. However,
+   * the scrub keeps a database whose data differed from the majority, so that an operator can
+   * examine it. This method therefore releases those databases for deletion.
    */
   private Next emptyQuarantine(Patience patience) {
     var quarantine = node.store().quarantine();

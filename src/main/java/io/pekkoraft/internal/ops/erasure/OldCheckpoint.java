@@ -13,10 +13,10 @@ import org.slf4j.LoggerFactory;
  * checkpoint has been deleted. A checkpoint is a point-in-time set of a replica's database files,
  * which a backup reads, or which another node reads to copy the replica.
  *
- * <p>A checkpoint has a <em>lease</em>: it is deleted if its reader sends no request for that long.
+ * <p>A checkpoint is deleted if its reader sends no request for a certain time, the <em>lease</em>.
  * For a replica copy, the lease is 15 minutes, because the reading node may be restarting. If that
- * node has instead lost its disk, it never returns, and the checkpoint remains until the lease
- * expires. An operator who has requested an erasure should not have to wait that long, so a
+ * node has instead lost its disk, it never resumes the copy, and the checkpoint remains until the
+ * lease expires. An operator who has requested an erasure should not have to wait that long, so a
  * requested erasure shortens the lease.
  */
 record OldCheckpoint(ErasingNode node, Replica replica, long id) {

@@ -23,10 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delays an erasure that an operator has requested until the views have deleted their rows for the
- * deleted data. A view is a set of tables in the event store that a projection fills. For example,
- * a customer's last event makes a projection's handler delete the customer's rows. If the erasure
- * started before the handler had processed that event, the rows would remain on disk.
+ * Delays an erasure (the removal of deleted data from the node's files) that an operator has
+ * requested, until the views have deleted their rows for the deleted data. A view is a set of
+ * tables in the event store that a projection fills. For example, a customer's last event makes a
+ * projection's handler delete the customer's rows. If the erasure started before the handler had
+ * processed that event, the rows would remain on disk.
  *
  * <p>The wait queries all Raft groups of the event store, because a row may be stored in a
  * different group than the events from which it was derived. Deleted data is first only hidden, and
@@ -34,15 +35,15 @@ import org.slf4j.LoggerFactory;
  * conditions, in this order:
  *
  * <ol>
- *   <li>The deleted events have been swept. Deleted events are retained for projections, so this
- *       means that the offset of each projection has passed them.
+ *   <li>The deleted events have been swept. The store sweeps them only when the offset of each
+ *       projection has passed them, or when the time limit for retaining them has expired.
  *   <li>No view has passed the deleted events without processing them (see {@link RemainingRows}).
- *   <li>The rows that a rebuild of a view has replaced, and the rows of dropped views, have been
- *       swept.
+ *   <li>The old rows of rebuilt views, and the rows of dropped views, have been swept. A rebuild
+ *       processes all events again into new rows, which then replace the old rows.
  * </ol>
  *
- * <p>A forced erasure has the events swept without waiting for the projections, and skips the
- * second condition. Not thread-safe.
+ * A forced erasure tells the store to sweep the events without waiting for the projections, and
+ * does not check the second condition. Not thread-safe.
  */
 final class ProjectionWait {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
@@ -53,9 +54,9 @@ final class ProjectionWait {
   private final RemainingRows remainingRows;
 
   /**
-   * The offset up to which deletions are waited for. It is the newest offset of the event store at
-   * the time of the first successful read, and then stays fixed, so that later deletions cannot
-   * prolong the wait.
+   * The offset (the position in the order of all writes to the event store) up to which deletions
+   * are waited for. It is the newest offset at the time of the first successful read, and then
+   * stays fixed, so that later deletions cannot prolong the wait.
    */
   private CompletableFuture<Long> awaitedTo =
       CompletableFuture.failedFuture(

@@ -27,22 +27,25 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds a view that may still contain rows of deleted entities, although its offsets have passed
- * the events of those entities. A view is a set of tables in the event store that a projection
- * fills. {@link ProjectionWait} uses this check so that a requested erasure (the removal of deleted
- * data from the nodes' files) does not report success while such rows exist.
+ * Finds a view that may still contain rows of deleted entities, because it has not processed the
+ * events of those entities. A view is a set of tables in the event store that a projection fills.
+ * {@link ProjectionWait} uses this check so that a requested erasure (the removal of deleted data
+ * from the nodes' files) does not report success while such rows exist.
  *
  * <p>The store retains deleted events until the offsets of all projections have passed them, or a
- * time limit expires, and then <em>sweeps</em> (physically removes) them. For example, a customer's
- * last event makes the projection's handler delete 800 rows. If the handler fails on that event and
- * the event is skipped, the customer's events are swept, but all 800 rows remain.
+ * time limit expires, and then <em>sweeps</em> (physically removes) them. A view has
+ * <em>missed</em> an event if the event was swept before the view read it, which is also called a
+ * <em>gap</em>. A view has <em>skipped</em> an event if it was told to move past the event without
+ * processing it. For example, a customer's last event makes the projection's handler delete 800
+ * rows. If the handler fails on that event and the event is skipped, the customer's events are
+ * swept, but all 800 rows remain.
  *
- * <p>The check examines each <em>build</em> of a view, that is, the rows that are being served and
- * the rows that a rebuild is filling. It does not report a view merely because an operator has
- * accepted a <em>gap</em>, which means that events were swept before the view read them. Such a
- * view has missed the first events of some entities, but still receives their last events, which
- * make the handler delete the rows. Projections without a view are not checked, because the store
- * neither holds their results nor can rebuild them.
+ * <p>The check examines each <em>build</em> of a view: the rows that are being served, and the new
+ * rows that a rebuild is filling by processing all events again. It ignores a gap that an operator
+ * or the application has accepted. It assumes that such a view lacks only the first events of some
+ * entities, and still receives their last events, which make the handler delete the rows.
+ * Projections without a view are not checked, because the store neither holds their results nor can
+ * rebuild them.
  *
  * <p>Run the check only after the deleted events have been swept, so that no view can skip or miss
  * one of them afterwards.

@@ -46,7 +46,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * item. The cart's version has changed, so the cart is kept and reported as skipped.
  */
 public final class CleanupRun {
-  /** The maximum number of persistence ids that one call previews or changes. */
+  /** The maximum number of persistence ids in one page of {@link #preview} or {@link #applyAll}. */
   private static final int PAGE_SIZE = 500;
 
   /**
@@ -73,9 +73,10 @@ public final class CleanupRun {
   /**
    * Creates a run for the given cleanup.
    *
-   * @param requireUnused a check that is called with the selected entities and a timeout before
-   *     entities are deleted by prefix. It must throw an {@link IllegalStateException} if the
-   *     application may be using any of the entities
+   * @param requireUnused a check that is called with the selected entities and a timeout when a
+   *     deletion of entities by prefix is previewed or applied, unless the cleanup has the option
+   *     {@code IN_USE} or {@code ONLY_EMPTY}. The check must throw an {@link IllegalStateException}
+   *     if the application may be using any of the entities
    */
   public CleanupRun(
       ActorSystem<?> system,
@@ -210,10 +211,10 @@ public final class CleanupRun {
 
   /**
    * Deletes the selected snapshots of an entity, and returns false if a concurrent change has
-   * prevented the deletion. The store deletes many snapshots in several batches, and a later batch
-   * can fail with a conflict after earlier batches have succeeded. After a conflict, this method
-   * therefore checks that all snapshots still exist, and fails with {@link OutcomeUnknown}
-   * otherwise.
+   * prevented the deletion. The store may need several batches to delete many snapshots, and a
+   * later batch can fail with a conflict after earlier batches have succeeded. If several snapshots
+   * were selected, this method therefore checks after a conflict that all of them still exist, and
+   * fails with {@link OutcomeUnknown} otherwise.
    */
   private CompletionStage<Boolean> deleteSnapshots(EntityInventory entity, Change change) {
     var planned = entity.snapshotsIn(cleanup.from(), lastSnapshot());

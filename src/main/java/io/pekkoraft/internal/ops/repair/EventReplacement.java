@@ -27,8 +27,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param id the persistence id, without its namespace (the prefix that separates the entities of
  *     different tenants)
  * @param offset the offset of the event, which is its position in the order of all writes to the
- *     event store. It guards against changing an event in the wrong namespace, which may have the
- *     same id, sequence number and payload
+ *     event store. The offset guards against choosing the wrong namespace, because another
+ *     namespace may have an event with the same id, sequence number and payload
  * @param expectedSha256 the SHA-256 digest that the old payload must have
  * @param edit computes the new payload from the stored payload
  */

@@ -98,10 +98,9 @@ final class RepairImpact {
     if (newest.isEmpty()) {
       return List.of();
     }
-    // Look for a snapshot that was saved before the entity had any event: its sequence number is
-    // above that of the last event, or is the number at which the entity was last deleted as a
-    // whole (erasedAt). The application has brought the state in such a snapshot from elsewhere, so
-    // no replay can reconstruct it.
+    // Look for a snapshot whose state does not come from events in this store, so that no replay
+    // can reconstruct it. The sequence number of such a snapshot is above that of the last event,
+    // or is the number at which the entity was last deleted as a whole (erasedAt).
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())
@@ -165,7 +164,8 @@ final class RepairImpact {
   /**
    * Adds a note for each projection that may read the given events, because the projection may keep
    * results that it has computed from the old data. A projection that has not processed the events
-   * yet is not a risk, because the store retains deleted events for such a projection.
+   * yet is not reported as a risk, because the store retains deleted events for such a projection,
+   * although only for a limited time.
    *
    * @param withState true to also add a note for the projections that read the entity's durable
    *     state

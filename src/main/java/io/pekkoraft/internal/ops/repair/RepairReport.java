@@ -37,7 +37,8 @@ public record RepairReport(List<Change> changes, List<String> notes) {
    *     when the change was planned. It is used to detect writes between the preview and the
    *     repair. Its format may change
    * @param description a human-readable description, such as {@code delete events 1 to 100}
-   * @param risks sentences that describe how the change would harm a recovery or a projection
+   * @param risks sentences that describe the harm that the change could cause, for example that the
+   *     entity could no longer recover
    */
   public record Change(
       String id, String version, Status status, String description, List<String> risks) {}

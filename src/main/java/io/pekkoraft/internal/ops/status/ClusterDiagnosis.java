@@ -62,8 +62,8 @@ public final class ClusterDiagnosis {
     this.groups = groups;
     this.ofPeers = ofPeers;
     this.down = nodes(Node::down);
-    // Also include the nodes whose peers report a full disk, because the responses of the peers are
-    // a few seconds more recent than the cached disk usage.
+    // Also include the nodes whose peers report a full disk, because the disk usage is cached, and
+    // can be a few seconds older than the responses of the peers.
     this.full =
         Stream.concat(
                 nodes(node -> node.disk().filter(Disk::full).isPresent()).stream(),
@@ -184,9 +184,9 @@ public final class ClusterDiagnosis {
 
   /**
    * Warns if a node retains a large amount of committed writes that a replica copy to another node,
-   * a backup or the archive (the continuous backup) has yet to fetch. The node discards such writes
-   * when they occupy half of its spare disk space. This warning uses a lower threshold, so that the
-   * operator can act before that happens.
+   * a backup or the archive (the continuous backup) has yet to fetch. The warning gives the
+   * operator a chance to act, because the node discards such writes when they take too much disk
+   * space (see {@code BatchRetention}).
    */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;

@@ -108,8 +108,8 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Returns the status of the cluster, which is collected by querying all peers and nodes. No
-   * quorum is needed. A peer or node that does not respond within 2 seconds is considered down.
-   * Calls within one second share the same result.
+   * quorum is needed. The collection waits at most 2 seconds for the response of a peer or node,
+   * and then continues without it. Calls within one second share the same result.
    */
   public CompletionStage<ClusterStatus> status() {
     return status.get();
@@ -128,8 +128,8 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Returns the names of the event groups, the placement group and the machine groups (see {@link
-   * Placed}), except for machine groups that are still being created. The list is empty until these
-   * groups have started on this node.
+   * Placed}), except for machine groups that are still being created. The list is empty until
+   * {@link #include} has been called during the start of the node.
    */
   public List<String> placedGroups() {
     return placedNow().names();

@@ -17,7 +17,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * @param query a description of the feed
  * @param readers the number of running queries that read the feed
- * @param lagMillis the highest lag among these queries, in milliseconds
+ * @param lagMillis the highest lag among these queries, in milliseconds. The lag of a query is the
+ *     age of the entries that its consumer is processing or waiting for, or 0 if the consumer has
+ *     caught up
  */
 record QueryUsage(String query, int readers, long lagMillis) {
   /**

@@ -19,8 +19,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * node may be gone. A group with three replicas then has only two left, and stopping the next node
  * could cost the group its quorum.
  *
- * <p>Once the latch has opened, it never closes again, so that a later failure on another node does
- * not remove this node from a load balancer.
+ * <p>A node with a new data directory closes the latch once, at startup, with {@link #hold}. After
+ * the latch has opened, it stays open, so that a later failure on another node does not remove this
+ * node from a load balancer.
  *
  * <p>A node that restarts with its replicas does not need the latch. As soon as its replicas have
  * caught up, its groups again have the replicas that they had before it stopped. Making such a node

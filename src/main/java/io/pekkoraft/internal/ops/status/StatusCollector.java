@@ -347,8 +347,7 @@ final class StatusCollector {
       String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
     var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
     // Exclude the placement group (the Raft group that stores the placement) from the replica
-    // count, as PlacementStatus does, because the placement balances only the event groups (the
-    // groups that store the entities).
+    // count, as PlacementStatus does.
     var counted =
         replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();
@@ -414,7 +413,8 @@ final class StatusCollector {
   /**
    * Returns the state of a node that has neither a data directory nor replicas. The cluster depends
    * on such a node only while it is a member of the Pekko Cluster. A node that is down is therefore
-   * {@code DOWN} while it is an unreachable member, and {@code LOST} otherwise.
+   * {@code DOWN} while it is an unreachable member, and otherwise {@code LOST}, which means that
+   * the cluster no longer waits for it.
    */
   private static State stateWithoutReplicas(NodeInfo node) {
     if (node.downSince().isEmpty()) {

@@ -55,10 +55,15 @@ public final class StopRules {
    * status must have been collected by the node that has just started, called "this node" below:
    * see {@link RolloutLatch}.
    *
-   * <p>The update has to wait while stopping one more node could leave a group without a quorum. A
-   * group is ignored if this node already has a healthy replica of it. A group is also ignored if
-   * it has as many healthy replicas as it is configured to have, even if that is too few to
-   * tolerate the loss of a replica.
+   * <p>The update has to wait while stopping one more node could leave a group without a quorum.
+   * This check ignores a group in three cases:
+   *
+   * <ul>
+   *   <li>The application, and not the library, chooses the nodes of the group.
+   *   <li>This node already has a healthy replica of the group.
+   *   <li>The group has as many healthy replicas as it is configured to have, even if that is too
+   *       few to tolerate the loss of a replica.
+   * </ul>
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
     var waiting =
@@ -74,8 +79,10 @@ public final class StopRules {
     if (!waiting.isEmpty()) {
       return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
     }
-    // Also wait while a replica is being moved away from this node. During a joint configuration,
-    // the status lists only the new voters, although a quorum of the old voters is still required.
+    // Also wait while a replica is being moved away from this node. Moves identify nodes by name,
+    // so this includes the replacement of a replica in the node's former data directory. The check
+    // above is not enough for such a move: during a joint configuration, the status lists only the
+    // new voters, although a quorum of the old voters is still required.
     var self = Optional.of(cluster.self());
     return cluster.moves().stream()
         .filter(move -> move.from().equals(self))

@@ -61,8 +61,10 @@ record DeletionDiagnosis(
   }
 
   /**
-   * Returns whether the projection has a gap, and whether the application or an operator has agreed
-   * to do without the missing events, which makes the gap {@link Gap#ACCEPTED}.
+   * Returns whether the projection has a gap. The result is {@link Gap#ACCEPTED} if the application
+   * or an operator has agreed to do without the missing events, and {@link Gap#MISSED} if there is
+   * no such agreement. It is also {@code MISSED} if the projection has skipped more events than its
+   * size-limited list of skipped events can hold.
    *
    * @param stored the stored state of the projection, or empty if the group that stores it has not
    *     responded. The gap is then {@code UNKNOWN}

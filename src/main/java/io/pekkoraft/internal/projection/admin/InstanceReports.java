@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
   /**
    * The number of consecutive failures at which an instance is reported as a problem. One or two
-   * failures are normal, for example while an instance moves to another node.
+   * failures are normal, for example while an instance moves to another node. An instance that has
+   * failed and will not be restarted is reported regardless of this number.
    */
   private static final int FAILURES_OF_A_PROBLEM = 3;
 
@@ -53,10 +54,10 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
    *
    * <p>A rebuild fills a view (a projection's tables in the event store) again from the first
    * event. During a rebuild, the view has two <em>builds</em> (sets of offsets and rows), the old
-   * and the new, and an instance can have one run for each build (a frozen build has no runs). When
-   * the rebuild ends, one build is discarded. Until the run for that build notices this, its node
-   * keeps sending a report that concerns rows that no longer exist. Such a report is omitted only
-   * if the same node also reports the instance for the remaining build.
+   * and the new, and an instance can have one run for each build. When the rebuild ends, one build
+   * is discarded. Until the run for that build notices this, its node keeps sending a report that
+   * concerns rows that no longer exist. Such a report is omitted only if the same node also reports
+   * the instance for the remaining build.
    *
    * @param buildNumber the number of the only build that still exists
    */

@@ -18,12 +18,14 @@ import org.apache.pekko.Done;
 
 /**
  * Retires a projection instance that the application no longer starts, on behalf of {@code ctl
- * retire} and {@code ProjectionAdmin}.
+ * retire} and {@code ProjectionAdmin}. The retirement marks the instance as given up ({@code
+ * isGivenUp}), so that the event store stops retaining deleted events for it.
  *
  * <p>The event store retains deleted events until the projection instances that read them have
  * processed them, and it cannot distinguish a removed instance from an instance that is down.
- * Without a retirement, each deleted event of the instance's source would therefore be retained for
- * days, which delays the erasure of the data from disk.
+ * Without a retirement, each deleted event of the instance's source would therefore be retained
+ * until a time limit expires (several days by default), which delays the erasure of the data from
+ * disk.
  *
  * @param state the state of the served build (the offsets and rows that are currently in use), with
  *     all instances. The retirement fails if the instance has made progress since this state was

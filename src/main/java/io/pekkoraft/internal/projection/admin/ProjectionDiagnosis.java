@@ -88,9 +88,10 @@ record ProjectionDiagnosis(
       InstanceReports own,
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    // Omit stored instances that have neither a source nor an offset. Such an instance was rejected
-    // when it first started, and has never run. If the deployment that added it is rolled back, it
-    // would otherwise be shown as stopped forever.
+    // Omit stored instances that an operator has retired, or whose slices other instances have
+    // taken over. Also omit those that have neither a source nor an offset. Such an instance has
+    // never run, for example because the store refused its first start. If the deployment that
+    // added it is rolled back, it would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())
@@ -107,8 +108,8 @@ record ProjectionDiagnosis(
         .filter(StoredOffset::isOfPartition)
         .forEach(it -> partitions.put(it.key(), offsets.text(it.value().get(), showsData)));
     var view = stored.flatMap(ProjectionState::view).map(ProjectionDiagnosis::sizeOf);
-    // Compute a fallback state for a projection without instances. This case also occurs after a
-    // rebuild, which clears the stored list of instances.
+    // Compute a fallback state for a build that has no instances, such as the new build of a
+    // rebuild before its first instance has started.
     var withoutInstances = own.state(stored.map(it -> it.header().pause().isPaused()));
     var instances =
         keys.stream().map(key -> instance(key, stored, own.where(it -> it.key().equals(key))));

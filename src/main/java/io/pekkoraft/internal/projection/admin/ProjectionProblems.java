@@ -13,15 +13,15 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>The projection has missed events, for example because they were physically removed before
- *       it had processed them.
+ *       it had processed them, and neither the application nor an operator has accepted the loss.
  *   <li>A stopped or paused instance delays the physical removal of deleted events, which the store
  *       retains until the instance has processed them. An instance is the part of a projection that
  *       has one {@code ProjectionId}.
  *   <li>A secondary index of the projection's tables could not be computed for some rows.
  * </ul>
  *
- * <p>Problems about failing instances come from {@link InstanceReports} instead, because they must
- * be reported even if the event store is unavailable.
+ * Problems about failing instances come from {@link InstanceReports} instead, because they must be
+ * reported even if the event store is unavailable.
  */
 final class ProjectionProblems {
   private ProjectionProblems() {}
@@ -48,8 +48,8 @@ final class ProjectionProblems {
 
   /**
    * Returns a problem if the store retains deleted events for the projection while one of its
-   * instances is stopped or paused. Deleted events are also retained for running instances, but
-   * only briefly, so that case is not reported.
+   * instances is stopped or paused and is not known to have caught up. Deleted events are also
+   * retained for running instances, but usually only briefly, so that case is not reported.
    */
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
     // During a rebuild (in which the projection processes all events again), count a stopped or

@@ -119,9 +119,9 @@ public final class ProjectionReader {
   /**
    * Returns the state of a projection, and fails if the projection is known to have no view. A
    * projection without any recorded instance (the part of a projection that has one {@code
-   * ProjectionId}) is accepted, because it may still have a view. After a rebuild has reset the
-   * stored state to process all events again, the store records the view only when an instance
-   * starts.
+   * ProjectionId}) is accepted, because the store learns whether there is a view only when an
+   * instance starts. This case occurs, for example, after an operator has reset the projection to
+   * process all events again.
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)

@@ -162,8 +162,9 @@ public final class StoredTable {
    * Deletes the row with the given key from the served build and from the build that a rebuild is
    * filling. The result is true if the row existed in either build.
    *
-   * <p>The table may have a different key type in the rebuild. The key may then be valid in only
-   * one of the two builds, and the row in the other build must be deleted with a second call.
+   * <p>The table may have a different key type in the two builds. A build whose key type does not
+   * fit the given key is left unchanged. To delete the row there too, call this method again with a
+   * key of that build's type.
    */
   public CompletionStage<Boolean> delete(List<String> key) {
     var deletions = new ArrayList<CompletionStage<Boolean>>();

@@ -114,7 +114,8 @@ final class BuildRules {
       if (!ended.isEmpty()) {
         // Delete one key of each discarded build immediately, instead of leaving all keys to the
         // sweep. A replica must remove deleted data from its files within a configured time, and
-        // starts counting that time when it applies the deletion of a key.
+        // starts counting that time when it applies the deletion of a key. This deletion therefore
+        // starts that time now.
         ended.forEach(keys -> change.delete(keys.view()));
         change.put(sweepMark, sweepFrom.orElseThrow());
         change.followWith(MutationBuilder.FollowUp.SWEEP);

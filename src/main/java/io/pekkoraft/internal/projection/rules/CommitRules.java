@@ -232,8 +232,8 @@ final class CommitRules {
 
   /**
    * Returns the part of a row that is kept in memory in order to replace the row: everything except
-   * its value. The index keys are dropped too once their total size exceeds the limit, because the
-   * commit is then rejected as too large anyway.
+   * its value. Once the index keys of all replaced rows exceed {@link ViewChange#MAX_BYTES}, only
+   * the revision is kept, because the commit is then rejected anyway.
    */
   private Stored toReplace(Stored row) {
     row.indexKeys().forEach(key -> formerIndexBytes += key.size() + INDEX_KEY_OVERHEAD);
@@ -282,8 +282,8 @@ final class CommitRules {
   }
 
   /**
-   * Adds the changes of the transaction to the batch, and returns the state of the view after these
-   * changes.
+   * Adds the changes of the transaction to {@link #batch}, and returns the state of the view after
+   * these changes.
    */
   private ViewState write(Transaction transaction) {
     var run = transaction.reservation().run();

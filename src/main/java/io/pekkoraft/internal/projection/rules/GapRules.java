@@ -54,8 +54,9 @@ record GapRules(StoredBuild build) {
   }
 
   /**
-   * Updates the gap record of a build. The decision does nothing unless readers currently use the
-   * build, a rebuild is filling it, or the next rebuild will start it.
+   * Returns the {@link RequestDecision} that updates the gap record of a build. The record is
+   * updated only for the build that readers currently use, the build that a rebuild is filling, or
+   * the build that the next rebuild will start. For any other build, nothing is written.
    *
    * @param number the build number
    * @param next computes the new record from the stored record and the offset that the event store

@@ -85,10 +85,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Extends the decision for a commit in which an operator sets offsets. For slices that an
-   * instance has taken over, the store records how far the former owner had processed them. The
-   * extended commit also adjusts these positions to the new offset: see {@link
-   * SliceHandover#offsetSet}.
+   * Extends the {@link RequestDecision} for a commit in which an operator sets offsets. For slices
+   * that an instance has taken over, the store records how far the former owner had processed them,
+   * and the instance does not process those events again. If the operator moves the offset
+   * backward, the extended commit clears these positions, so that all slices go back to the new
+   * offset: see {@link SliceHandover#offsetSet}.
    */
   RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {
     return change -> {
@@ -121,8 +122,9 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
 
   /**
    * Rejects the request if its sources overlap with those of a recorded instance in a way that
-   * would repeat or miss events. Different slice ranges of one entity type may overlap, because
-   * slices are the only part of a source that can be handed over between instances.
+   * would repeat or miss events. An overlap between different slice ranges of one entity type is
+   * allowed, because {@link SliceHandover} then moves the common slices from one instance to the
+   * other.
    */
   private void requireNoOverlap(Register request, Instance other) {
     var isSameKey = other.key().equals(request.key());

@@ -19,10 +19,10 @@ final class LargeChangeRules {
   private LargeChangeRules() {}
 
   /**
-   * Returns the decision that applies the next batch of an unfinished large change, or empty if
-   * there is no such change. Both the served build (the offsets and rows that readers use) and the
-   * build that a rebuild is filling are checked. This decision takes precedence over any other
-   * write to the projection.
+   * Returns the {@link RequestDecision} that applies the next batch of an unfinished large change,
+   * or empty if there is no such change. Both the served build (the offsets and rows that readers
+   * use) and the build that a rebuild is filling are checked. The caller uses this decision before
+   * it handles any other write to the projection.
    */
   static Optional<RequestDecision<?>> finish(StoredBuild build) {
     return build.served().live().stream()
@@ -36,11 +36,11 @@ final class LargeChangeRules {
   /**
    * Returns true if a read must wait until a large change has been applied completely.
    *
-   * <p>Reads of rows wait, because only some of the rows have been changed. The projection's state
-   * still shows the offsets from before the change, which is acceptable for most readers of that
-   * state. The exception is a linearizable read of the state of one instance (the part of a
-   * projection that has one {@code ProjectionId}). That instance may be about to resume from its
-   * offset, and would then process the events of the change again.
+   * <p>Until then, only some of the rows have been changed, so all reads wait except those of the
+   * projection's state. That state still shows the offsets from before the change, which is
+   * acceptable for most of its readers. However, a linearizable read of the state of one instance
+   * (the part of a projection that has one {@code ProjectionId}) waits too. That instance may be
+   * about to resume from its offset, and would then process the events of the change again.
    */
   static boolean mustWait(Read<?> read, StoredBuild build) {
     if (read instanceof ReadProjection state) {

@@ -40,8 +40,8 @@ import org.apache.pekko.Done;
  * <p>This class selects the build that a request names, and passes the request to the rules class
  * that is responsible for it. A <em>build</em> consists of the offsets and rows of a projection
  * since it was created or since a rebuild started. If a commit that was too large for one Raft
- * command has not been applied completely, that commit is finished before any other write: see
- * {@link LargeChangeRules}.
+ * command has not been applied completely, that commit is finished before any other write to the
+ * same projection: see {@link LargeChangeRules}.
  */
 public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
   /** The interface through which the writers of the event store call these rules. */

@@ -48,8 +48,8 @@ record RejectionRules(StoredBuild build) {
 
   /**
    * Returns true if a rejection no longer applies because the given instance has registered these
-   * sources. That is the case for the rejected instance itself, and for an instance whose sources
-   * overlap with the rejected source.
+   * sources. That is the case if the rejected instance itself registers at least one source, or if
+   * the sources of another instance may overlap with the rejected source.
    *
    * <p>After the number of instances has changed, the sources may cover only some of the rejected
    * slices. If the instance for the remaining slices is rejected too, that instance stores its own
@@ -61,10 +61,11 @@ record RejectionRules(StoredBuild build) {
   }
 
   /**
-   * Extends the decision that retires an instance (an operator's declaration that the application
-   * no longer starts it), so that it also removes the rejection of that instance. Readers can then
-   * query the view again, although it lacks the events of the instance's tag or entity type. If
-   * other instances read other slices of that entity type, the rejection remains.
+   * Extends the {@link RequestDecision} that retires an instance (an operator's declaration that
+   * the application no longer starts it), so that it also removes the rejection of that instance.
+   * Readers can then query the view again, although it lacks the events of the instance's tag or
+   * entity type. The rejection remains if that tag or entity type is still among the projection's
+   * sources, for example because other instances read other slices of the entity type.
    */
   RequestDecision<Boolean> retiring(String instance, RequestDecision<Boolean> retirement) {
     var read = SourcePositions.sourcesOf(build.state(Optional.empty()));

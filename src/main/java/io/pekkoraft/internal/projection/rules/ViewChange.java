@@ -20,7 +20,8 @@ import org.apache.pekko.Done;
 
 /**
  * Collects the puts and deletes of one commit to a view (a set of tables that a projection fills),
- * and makes them take effect atomically even if they do not fit into one Raft command.
+ * and makes them take effect atomically even if they do not fit into one <em>batch</em>, which is
+ * the set of mutations in one Raft command.
  *
  * <p>A large append of events can simply be written in several batches, because the events are
  * invisible until the entity's head record (its sequence numbers) is updated. That does not work
@@ -28,16 +29,17 @@ import org.apache.pekko.Done;
  * written as a redo log:
  *
  * <ol>
- *   <li>The mutations are <em>staged</em>, that is, stored as the pieces of a blob. After a crash,
- *       the group's next writer (the actor that proposes batches on the leader) deletes these
- *       pieces like those of any unfinished write: see {@link StagedKeys}.
+ *   <li>The mutations are <em>staged</em>, that is, stored as the pieces of a {@link Blob} without
+ *       taking effect. After a crash during this step, the group's next writer (the actor that
+ *       proposes batches on the leader) deletes these pieces like those of any unfinished write:
+ *       see {@link StagedKeys}.
  *   <li>A single put makes the view's state refer to the blob. From then on, the change is
  *       committed.
  *   <li>Each further write <em>applies</em> some pieces and deletes them. The last piece contains
  *       the projection's offsets, and the view state that no longer refers to the blob.
  * </ol>
  *
- * <p>During the third step, reads of the view wait, and any write to the projection first continues
+ * During the third step, reads of the view wait, and any write to the projection first continues
  * that step. A new writer also continues it, even after a restore, because the second step marks
  * the projection for a sweep (the writer's background cleanup). A change of 3 MiB needs about 17
  * batches for the first step and 20 for the third.
@@ -89,9 +91,9 @@ final class ViewChange {
   }
 
   /**
-   * Completes the change, and returns the decision that writes it: directly if it fits into one
-   * batch, and otherwise as a large change. If the change is too large even for that, the decision
-   * writes nothing and its result is false.
+   * Completes the change, and returns the {@link RequestDecision} that writes it: directly if it
+   * fits into one batch, and otherwise as a large change. If the change is too large even for that,
+   * the decision writes nothing and its result is false.
    *
    * @param offsets the mutations that store the commit's offsets and skipped events
    * @param afterCommit the {@link FollowUp} that makes the writer start applying the pieces once a

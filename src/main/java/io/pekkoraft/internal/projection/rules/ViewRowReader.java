@@ -59,6 +59,7 @@ final class ViewRowReader {
   /**
    * A row as it is stored under its key.
    *
+   * @param revision a number that increases whenever a commit writes the row
    * @param indexKeys the keys of the row in the secondary indexes. They are stored with the row so
    *     that its index entries can be removed when the row changes
    * @param version the version of the view in the application release that wrote the row

@@ -53,16 +53,17 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private record Pending(long ordinal, long createdAt) {}
 
   /**
-   * Describes an offset after which a query cannot resume exactly, because it is carried by a part
-   * of a split event that has no offset of its own. Such a part shares its offset with another
-   * element. Offset objects are kept so that these elements can be told apart by identity.
+   * Describes an offset after which a query cannot resume exactly. Such an offset belongs to a part
+   * of a split event for which no separate offset is available, so the part shares the offset with
+   * another element. The offset objects are kept so that these elements can be told apart by
+   * identity.
    *
    * @param event the offset of the whole event
    * @param ofPart the offset object of the first such part
-   * @param ofEarlier the offset object of the element before that part if it has an equal value,
-   *     and otherwise null. That element may be a different event. Events that were imported from
-   *     another journal have consecutive offsets, which leave no room for parts, so their parts get
-   *     the offset of the preceding event
+   * @param ofEarlier the offset object of the element before that part if the two offsets are
+   *     equal, and otherwise null. That element may be a different event: the offsets of events
+   *     that were imported from another journal leave no room for parts, so all parts but the last
+   *     get the event's offset minus one
    */
   private record SharedOffset(long event, Object ofPart, @Nullable Object ofEarlier) {}
 
@@ -236,8 +237,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   }
 
   /**
-   * Returns true if a query has already read entries after the given envelope, so that further
-   * envelopes will probably follow immediately.
+   * Returns true if a query has already read stored events or durable states beyond the offset of
+   * the given envelope, so that further envelopes will probably follow immediately.
    */
   boolean hasReadBeyond(ReceivedEnvelope<E> received) {
     return received.offset() instanceof Sequence offset && offset.value() < lastRead.get();

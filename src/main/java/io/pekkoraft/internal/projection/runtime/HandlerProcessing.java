@@ -166,13 +166,14 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
 
     /**
      * Processes a group of envelopes and stores its offset. A failing group is never skipped as a
-     * whole. Instead, it is split in half repeatedly, so that only the envelopes that fail on their
-     * own are skipped.
+     * whole. If Pekko's {@code HandlerRecoveryStrategy} would skip it, it is split in half
+     * repeatedly, so that only the envelopes that fail on their own are skipped.
      *
-     * @param isSearch true if an operator has requested to skip the first envelope of the group. A
-     *     failing group is then split regardless of Pekko's {@code HandlerRecoveryStrategy}, in
-     *     order to find the envelope that fails. If that is a different envelope, the strategy
-     *     applies to it, which may fail the projection instance
+     * @param isSearch true if an operator has requested to skip the first envelope of the original
+     *     group, which is the envelope at which the failure of a group is reported. A failing group
+     *     is then split regardless of the strategy, in order to find the envelope that fails. If
+     *     that is not the requested envelope, the strategy applies to it, which may fail the
+     *     projection instance
      */
     CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {

@@ -35,12 +35,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The actor that manages the life cycle of one projection instance. It starts a {@link
  * ProjectionRun} (one execution of the instance's stream and handler), and starts another run when
- * necessary, until Pekko's {@code ProjectionBehavior} stops the instance. Each phase is a behavior:
+ * necessary, until Pekko's {@code ProjectionBehavior} stops the instance. Each phase is a behavior.
+ * The usual transitions are:
  *
  * <pre>
  * phase       waits for                            next phase
  * starting    the stored state                     running, or waiting
- * running     the run to terminate                 backingOff after a failure, else ended
+ * running     the run to terminate                 backingOff before a restart, else ended
  *             a directive                          restarting
  * restarting  the run to terminate                 starting
  * backingOff  the delay to elapse, or a directive  starting
@@ -49,17 +50,19 @@ import org.slf4j.LoggerFactory;
  * stopping    the run to terminate                 the actor stops
  * </pre>
  *
- * <p>A <em>directive</em> is a change of the projection's stored state that requires a restart,
- * such as an operator's pause or rebuild (see {@link InstanceDirectives}). The actor polls the
- * stored state once per second. A paused instance is in the phase {@code running}, with a run that
- * reads nothing, as in Pekko's own projections.
+ * <p>A <em>directive</em> is a change of the projection's stored state that requires a restart (see
+ * {@link InstanceDirectives}). For example, an operator may pause the projection, drop (remove) it,
+ * or rebuild it so that it processes all events again. The actor polls the stored state once per
+ * second. A paused instance is in the phase {@code running}, with a run that reads nothing, as in
+ * Pekko's own projections.
  *
  * <p>An instance that fills a view (a set of tables in the event store) has two actors, so that it
  * can update the old and the new rows independently during a rebuild. Each actor sees only the
  * build (the set of offsets and rows) that its {@link BuildSelector} selects.
  *
- * <p>A run starts only after the previous run has terminated, so the handlers of two runs never
- * overlap. The actor does not call application code, so it stays responsive while a handler blocks.
+ * <p>An actor starts a run only after its previous run has terminated, so the handlers of its runs
+ * never overlap. The actor does not call application code, so it stays responsive while a handler
+ * blocks.
  */
 final class InstanceActor<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceActor.class);
@@ -90,8 +93,8 @@ final class InstanceActor<O, E> {
   /**
    * Notifies the actor that its run has terminated.
    *
-   * @param failure the cause of the failure, or null if the source has completed or the run was
-   *     stopped
+   * @param failure the exception with which the run has terminated, or null if it has terminated
+   *     normally
    */
   private record RunEnded(@Nullable Throwable failure) implements Message {}
 
@@ -263,8 +266,8 @@ final class InstanceActor<O, E> {
       progress.forgetFailures();
       return ended();
     } else if (failure instanceof Interrupted) {
-      // The store has rejected a request of the run because of a directive that no poll has seen
-      // yet.
+      // The run has encountered a directive that no poll has seen yet, for example because the
+      // store has rejected a commit.
       return starting();
     } else if (run.isOwnAbruptEnd(failure)) {
       return Behaviors.stopped(); // The actor system is terminating.
@@ -297,7 +300,8 @@ final class InstanceActor<O, E> {
 
   /**
    * The phase after the source has completed, all restarts have been used up, or the projection has
-   * turned out to be misconfigured. Only a directive starts another run.
+   * turned out to be misconfigured. Another run starts only if a poll detects a directive or a lost
+   * write (see {@link #poll}).
    */
   private Behavior<Message> ended() {
     listing.publish(progress.report(true, Optional.empty()));

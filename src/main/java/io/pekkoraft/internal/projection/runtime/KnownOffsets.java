@@ -27,20 +27,22 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Tracks the offsets of one {@link ProjectionRun} (one execution of a projection instance): the
  * stored offsets as the run last read or wrote them, and the latest offsets that its source has
- * delivered. Each stored offset has a revision. The run's next commit is based on the known
- * revisions, and the store rejects the commit if another run has changed one of its offsets in the
- * meantime.
+ * delivered. Each stored offset has a <em>revision</em>, which increases with each write of that
+ * offset. The run's next commit is based on the known revisions, so that the store can reject the
+ * commit if another run has changed one of its offsets in the meantime.
  *
  * <p>A source with a {@link MergeableOffset}, such as Kafka's, has a separate offset for each
  * partition, and partitions move between the instances while they are running. After such a
  * rebalance, the source may deliver a partition from its beginning, or from an offset that the
  * source read before another instance advanced it. The store would accept commits for those
- * envelopes, because this run has the latest revision. The run therefore keeps a position for each
- * partition, and drops envelopes that are not beyond that position.
+ * envelopes if this run already knows the latest revision. The run therefore drops envelopes that
+ * are not beyond the <em>position</em> of their partition, which is the latest delivered offset or
+ * else the stored offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the
- * application's serializer runs, so the {@link InstanceActor} never acquires it.
+ * application's serializer runs, which may block. The {@link InstanceActor} must not block, and
+ * therefore never calls this class.
  */
 final class KnownOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(KnownOffsets.class);

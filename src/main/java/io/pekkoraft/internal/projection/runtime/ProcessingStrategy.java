@@ -20,8 +20,9 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
 /**
  * Defines how one kind of projection passes envelopes to its handler, and when it stores their
  * offsets. There are strategies for handlers with external effects ({@link HandlerProcessing}), for
- * flows ({@link #ofFlow}), and for views, whose rows are committed to the event store together with
- * the offset ({@link ViewProcessing}).
+ * flows ({@link #ofFlow}), and for views ({@link ViewProcessing}). A <em>view</em> is a set of
+ * tables in the event store that a projection fills. Its rows are committed together with the
+ * offset.
  *
  * <p>Each {@link ProjectionRun} (one execution of a projection instance) calls {@link #create} to
  * obtain its own handler and stream stages.
@@ -64,9 +65,9 @@ public abstract class ProcessingStrategy<E> {
 
   /**
    * Signals a configuration error that only a new release of the application can fix, so the
-   * instance is not restarted. The run throws this exception instead of the projection's factory
-   * method, because Pekko's {@code ShardedDaemonProcess} would call a failing factory again several
-   * times per second.
+   * instance is not restarted automatically. The error is detected when a run starts. If it were
+   * thrown when the application creates the projection, Pekko's {@code ShardedDaemonProcess} would
+   * repeat the failing creation several times per second.
    */
   static final class Misconfigured extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;

@@ -301,11 +301,11 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Asks the application for the initial offset and stores it, if the instance is new and the
-   * source provides an initial offset. The application typically reads that offset from the
-   * database table in which the projection kept its offsets before it was migrated to this library.
-   * If the application returns no offset, that result is stored too, because the table may no
-   * longer exist at the next start.
+   * Asks the application for the initial offset and stores it, if the source provides an initial
+   * offset, the instance has no stored offset, and the build does not stem from a rebuild. The
+   * application typically reads that offset from the database table in which the projection kept
+   * its offsets before it was migrated to this library. If the application returns no offset, that
+   * result is stored too, because the table may no longer exist at the next start.
    *
    * @return the failure to obtain the offset if {@link #postponeIfSlicesMayMove} has postponed that
    *     failure, or empty otherwise
@@ -351,9 +351,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the initial offset. A view does not contain the events before that offset. For a view,
-   * the offset is therefore also added to the projection's list of skipped events, which makes the
-   * projection status report the view as incomplete.
+   * Stores the initial offset. A view will lack the events up to that offset. For a view, an offset
+   * other than {@code NoOffset} is therefore also added to the projection's list of skipped events,
+   * so that the projection status shows operators that events are missing.
    */
   private CompletionStage<Done> saveInitial(O offset) {
     if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
@@ -481,8 +481,9 @@ final class ProjectionRun<O, E> {
       return false;
     } else {
       verifyOrder(() -> order.verify(received));
-      // Mark the envelope as pending before recording its offset. Otherwise DroppedEntries could
-      // treat the offset as processed.
+      // Mark the envelope as pending before recording its offset. Otherwise DroppedEntries, which
+      // advances the stored offset while no envelope is pending, could treat the offset as
+      // processed.
       intake.accept(received);
       offsets.receive(offset);
     }
@@ -674,8 +675,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Checks with a {@link SourceTrial} that the source currently delivers no envelope after the
-   * given offset. The check fails if the source expects another type of offset.
+   * Checks with a {@link SourceTrial} whether the source currently delivers no envelope after the
+   * given offset. The returned stage completes with true if it delivers none. The offset is passed
+   * to the source without a check of its type.
    */
   @SuppressWarnings("unchecked")
   CompletionStage<Boolean> deliversNothingAfter(Object offset) {

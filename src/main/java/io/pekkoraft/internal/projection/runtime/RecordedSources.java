@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class RecordedSources {
   /**
-   * The maximum number of feeds that are recorded individually. A source with more feeds is
-   * recorded as reading all events.
+   * The maximum number of feeds that are recorded individually. Any further feed is recorded as a
+   * feed of all events in its namespace (tenant).
    */
   private static final int MAX_SOURCES = FeedQuery.MAX_FEEDS;
 
@@ -45,9 +45,8 @@ final class RecordedSources {
   private final Queue<List<Feed>> unrecorded = new ConcurrentLinkedQueue<>();
 
   /**
-   * The feeds that are recorded in the store once the latest write has completed. Each write
-   * replaces the whole stored list, so it waits for the previous write and extends that write's
-   * result.
+   * The feeds that the run has written once the latest write has completed. Each write contains the
+   * run's whole list, so it waits for the previous write and extends that write's result.
    */
   private final AtomicReference<CompletionStage<List<Feed>>> latest =
       new AtomicReference<>(CompletableFuture.completedStage(List.of()));
@@ -62,9 +61,9 @@ final class RecordedSources {
   }
 
   /**
-   * Writes all added feeds to the store in one request. Each request replaces the stored list,
-   * which may still be that of the previous run. With one request per feed, the first request would
-   * therefore look to the store as if the source had stopped reading the other feeds.
+   * Writes all added feeds to the store in one request. The store compares each request with the
+   * stored list, which may still be that of the previous run. With one request per feed, the first
+   * request could therefore look to the store as if the source had stopped reading the other feeds.
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();

@@ -72,9 +72,10 @@ record RecoveryRule(int retries, Duration delay, boolean skips) {
   }
 
   /**
-   * Returns true if the exception indicates a problem with the store, a Raft group or the
-   * serialization of rows, rather than with the envelope. A handler can throw such an exception
-   * because it may itself call the store or a Raft group, for example to read a view.
+   * Returns true if the exception indicates a problem with the event store, a Raft group or the
+   * serialization of a view's rows, rather than with the envelope. A view is a set of tables in the
+   * event store that a projection fills. A handler can throw such an exception because it may
+   * itself call the store or a Raft group, for example to read a view.
    */
   private static boolean isFaultOfOthers(Throwable cause) {
     if (cause instanceof CommandRefused refused) {

@@ -128,8 +128,10 @@ final class RunSkips {
   }
 
   /**
-   * Returns true, and records the skip, if an entry that cannot be deserialized may be skipped.
-   * Otherwise reports the failure to the instance's actor. See {@link
+   * Decides whether a stored event or durable state that cannot be deserialized is skipped. If an
+   * operator has requested the skip, or the setting {@code skip-unreadable} lists the entry, this
+   * method records the skip and returns true. Otherwise it reports the failure to the instance's
+   * actor and returns false. See {@link
    * io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}.
    */
   boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {

@@ -13,9 +13,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Provides the start of each feed (such as one tag or entity type) to the queries of a {@link
- * ProjectionRun}. The start is an offset: the projection ignores entities that were deleted as a
- * whole or erased up to that offset. {@link SourceStarts} explains why.
+ * Provides the <em>start</em> of each feed to the queries of a {@link ProjectionRun} (one execution
+ * of a projection instance). A feed is what one query reads, such as the events of one tag or
+ * entity type. Its start is an offset in the event store: the projection receives no event of an
+ * entity that an operator deleted as a whole at or before that offset. {@link SourceStarts}
+ * explains why.
  *
  * <p>A start is stored once per build of the projection (its offsets and rows since its creation or
  * the last rebuild), so usually only the first run of a build has to send a request to the store.
@@ -48,9 +50,10 @@ final class RunStarts {
 
   /**
    * Returns the start of each feed of a query, and stores a start for each feed that has none yet.
-   * For a build that starts from scratch, a new start is the store's current offset. The feeds are
-   * recorded in the store first (see {@link RecordedSources}), because only from then on does the
-   * store retain the events of a deleted entity until the projection has processed them.
+   * If the build does not continue earlier work (see {@link SourceStarts#isFromScratch}), a new
+   * start is the store's current offset. The feeds are recorded in the store first (see {@link
+   * RecordedSources}), because only from then on does the store retain the events of a deleted
+   * entity until the projection has processed them.
    */
   CompletionStage<Map<Feed, Long>> of(List<Feed> query) {
     CompletionStage<?> fixed = CompletableFuture.completedStage(query);

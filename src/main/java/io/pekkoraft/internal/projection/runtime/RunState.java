@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The state of a {@link ProjectionRun} (one execution of a projection instance), and all of its
  * transitions. The state has two independent parts: the {@link Phase} records how far the startup
  * has progressed, and the {@link Ending} records whether the run has failed or is stopping. They
- * are independent because a run can be asked to stop at any point during its startup, and then
- * still completes the startup.
+ * are independent because a run can be asked to stop in any phase, and a startup that has already
+ * begun then still continues.
  *
  * <pre>
  * Phase                   transition          next

@@ -22,24 +22,25 @@ import org.jspecify.annotations.Nullable;
  * offset of each envelope without losing or repeating an event.
  *
  * <p>A restarted instance continues after its stored offset. Storing offset 10 is therefore safe
- * only if the source has delivered everything up to offset 10. The application's source can violate
- * this in four ways:
+ * only if the source has delivered everything up to offset 10. The application's source can
+ * endanger the projection's guarantee in four ways:
  *
  * <ul>
  *   <li>The source <em>merges</em> queries, and one query delivers offset 10 while the other has
  *       not reached offset 5 yet. The queries of this event store report their positions to this
  *       class, so envelope 10 is rejected when it arrives.
- *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. If the
- *       second envelope follows immediately, {@link Lookahead} keeps the first from reaching the
- *       handler.
+ *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. If this
+ *       class rejects the second envelope and that envelope follows immediately, {@link Lookahead}
+ *       keeps the first from reaching the handler.
  *   <li>The source <em>reorders</em> envelopes, so that offset 5 follows offset 10. When envelope
  *       10 arrives, this case cannot be distinguished from a filter that has dropped envelope 5.
  *       When envelope 5 arrives, the run starts no further commits. If a commit that passes offset
  *       5 has already started, the {@link Violation} reports that an event is lost.
- *   <li>The source <em>repeats</em> envelopes. This is allowed only for at-least-once processing.
+ *   <li>The source <em>repeats</em> envelopes. This is allowed for at-least-once processing.
  * </ul>
  *
- * <p>This class is thread-safe, because the queries, the stream and the commits may run on
+ * <p>With at-most-once processing, an envelope whose offset equals the previous offset is always
+ * accepted. This class is thread-safe, because the queries, the stream and the commits may run on
  * different threads.
  */
 final class SourceOrder {
@@ -87,8 +88,8 @@ final class SourceOrder {
   private final Guarantee guarantee;
 
   /**
-   * For each query in the source, identified by the feeds that it reads, the offset up to which the
-   * query has emitted all entries.
+   * For each query in the source, the offset up to which the query has emitted all its results. A
+   * query is identified by its feeds, that is, by the tags or slice ranges that it reads.
    */
   private final Map<List<Feed>, Long> queryPositions = new HashMap<>();
 
@@ -204,9 +205,9 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // Allow an equal offset if no event can be lost. In particular, isPlaceToResume is false for a
-    // part of an event that an event adapter has split if a restart from this offset would deliver
-    // that part again.
+    // Accept an equal offset in three cases: the envelope is a part of a split event that a restart
+    // from this offset would deliver again, the source has a current query of durable states (see
+    // hasCurrentStates), or the projection is at-most-once and may therefore lose an envelope.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
       return;
     }

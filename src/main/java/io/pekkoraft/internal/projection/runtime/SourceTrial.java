@@ -23,12 +23,14 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Checks that the application's source produces no envelope for the entries that are currently
- * stored after a given offset. {@link DroppedEntries} runs this check before it advances the stored
- * offset past entries that the source appears to filter out. Without the check, an entry that is
- * merely delayed in the source, for example in a {@code mapAsync}, would be lost.
+ * Checks that the application's source produces no envelope for the entries (events or durable
+ * states) that are currently stored after a given offset. {@link DroppedEntries} runs this check
+ * before it advances a projection's stored offset past entries that the source appears to filter
+ * out. Without the check, an entry that is merely delayed in the source, for example in a {@code
+ * mapAsync}, could be lost.
  *
- * <p>The check opens the source a second time, and replaces its live queries with current queries,
+ * <p>The check opens the source a second time, beside the stream of the {@link ProjectionRun} (one
+ * execution of a projection instance). It replaces the source's live queries with current queries,
  * which complete at the end of the stored entries. In a stream, the completion signal follows the
  * elements through every stage. So if the source completes without emitting an envelope, it has
  * dropped all entries.

@@ -30,7 +30,7 @@ import org.apache.pekko.stream.javadsl.Flow;
 
 /**
  * The processing strategy for a view, which is a set of tables in the event store that a projection
- * fills. It commits the row changes that the handler makes in the same transaction as the offset.
+ * fills. One transaction commits both the offset and the handler's changes to the rows.
  *
  * <p>With separate commits, a crash between the two would either lose an envelope or apply it
  * twice. With a single commit, a restarted instance continues exactly after the last envelope that
@@ -38,14 +38,14 @@ import org.apache.pekko.stream.javadsl.Flow;
  *
  * <p>The unit of work is a <em>step</em>, which is normally the handler call for one envelope. Each
  * transaction contains the steps that arrived while the previous transaction was in progress, so a
- * rebuild makes large commits. When the view has caught up, {@link CollectionDelay} makes the
- * envelopes arrive in batches.
+ * view that is far behind makes large commits. When the view has caught up, {@link CollectionDelay}
+ * makes the envelopes arrive in batches.
  */
 public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /**
-   * The number of envelope bytes that count as one step when a batch is collected. A larger
-   * envelope counts as several steps, so the envelopes that wait for a transaction occupy about 2
-   * MiB at most.
+   * The number of envelope bytes that count as one additional step when a batch of steps is
+   * collected. A batch is limited to {@link ViewWriter#MAX_STEPS} steps, so its envelopes occupy
+   * about 2 MiB at most, unless a single envelope is larger.
    */
   private static final int BYTES_PER_STEP = 2048;
 

@@ -7,20 +7,19 @@ import java.util.stream.Stream;
 
 /**
  * The stored information about the gaps of one build of a projection (its offsets and rows since
- * its creation or a rebuild). A build has a <em>gap</em> if events were deleted and then swept,
- * that is, physically removed, before the build had read them. {@code GapDetector} detects gaps and
- * updates this record. An entity is <em>removed</em> if it is deleted as a whole, for example by an
- * operator.
+ * its creation or a rebuild). A build has a <em>gap</em> if deleted events were physically removed
+ * before the build had read them. {@code GapDetector} detects gaps and updates this record. The
+ * offsets in this record are positions in the order of all writes to the event store.
  *
  * @param acceptedTo the offset up to which the application or an operator has accepted that events
  *     are missing, or 0 if no gap has been accepted
  * @param isMissed true if the build has missed events whose loss nobody has accepted
  * @param consentTo the offset up to which an operator has agreed in advance to missing events,
- *     although no event was known to be missing, or 0 if there is no such consent. The value is not
- *     written to an export file of the event store, so after an import the operator has to consent
- *     again
- * @param starts for each tag or entity type, the offset up to which the removal of an entity does
- *     not count as a gap. See {@link SourceStarts}
+ *     although no event was known to be missing, or 0 if there is no such consent. If an instance
+ *     then finds a gap, {@code acceptedTo} is raised to this value. The consent is not written to
+ *     an export file of the event store, so after an import the operator has to consent again
+ * @param starts for each tag or entity type, the offset up to which the deletion of a whole entity
+ *     by an operator does not count as a gap. See {@link SourceStarts}
  * @param rejections the instances that could not start because of a gap, if the projection fills a
  *     view (a set of tables in the event store)
  */
@@ -33,18 +32,18 @@ public record ProjectionGap(
   public static final ProjectionGap NONE = new ProjectionGap(0, false);
 
   /**
-   * The start of one source of a build. See {@link SourceStarts}.
+   * The start of one tag or entity type that a build reads. See {@link SourceStarts}.
    *
-   * @param source a tag or an entity type, as a feed over all slices
-   * @param offset the build ignores the entities that were removed up to this offset
+   * @param source the tag or entity type, with all its slices
+   * @param offset the build ignores the entities that were deleted as a whole up to this offset
    */
   public record Start(Feed source, long offset) {}
 
   /**
-   * An instance of a view that was not allowed to start because of a gap. Reads of the view fail
-   * while such a record exists.
+   * An instance of a view that was not allowed to start because of a gap. The application's reads
+   * of the view fail while such a record exists.
    *
-   * @param instance the key of the instance
+   * @param instance the key of the instance's {@code ProjectionId}
    * @param feed the tag or slice range that the instance would have read, and that is therefore
    *     missing from the view
    */

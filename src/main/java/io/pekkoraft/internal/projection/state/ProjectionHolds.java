@@ -9,17 +9,18 @@ import java.util.List;
  * Computes which deleted events the store must retain for projections.
  *
  * <p>If a deleted event were physically removed before a projection had read it, the event would be
- * missing from the projection. So each {@linkplain SourcePositions position} of a projection
- * becomes a <em>hold</em>, which retains the later events of that tag or slice range. For example,
- * if an instance has processed a tag up to offset 70, a deleted event with that tag at offset 80 is
- * retained.
+ * missing from the projection. A projection has a {@linkplain SourcePositions position} for each
+ * tag or slice range that it reads, which is the offset up to which it has processed these events.
+ * Each position becomes a <em>hold</em>, which retains the later events of that tag or slice range.
+ * For example, if an instance has processed a tag up to offset 70, a deleted event with that tag at
+ * offset 80 is retained.
  */
 public final class ProjectionHolds {
   private ProjectionHolds() {}
 
   /**
-   * Returns the holds of the given projections. The result is valid for the deletions that happened
-   * before these states were read.
+   * Returns the holds of the given projections. The result is valid only for the deletions that
+   * happened before these states were read, because another projection may have started since.
    */
   public static DeletionHolds of(List<ProjectionState> projections) {
     var holds = new ArrayList<Hold>();

@@ -29,9 +29,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The visitor interfaces for the {@link ProjectionRequests}. They let the compiler check that the
- * store handles every kind of request. A new kind of request also needs an entry in {@code
- * ProjectionRequestFormat}, and the test of that class fails until the entry exists.
+ * The visitor interfaces for the {@link ProjectionRequests} that read or change one projection.
+ * They let the compiler check that the store handles every kind of these requests. A new kind of
+ * request also needs an entry in {@code ProjectionRequestFormat}, and {@code RequestFormatTest}
+ * fails until the entry exists.
  */
 public final class ProjectionRequestHandler {
   private ProjectionRequestHandler() {}

@@ -39,9 +39,13 @@ import org.apache.pekko.Done;
  *   <li>A <em>view</em> is a set of tables in the store that the projection of the same name fills.
  *   <li>A <em>build</em> is the offsets and rows of a projection since it was created or since a
  *       rebuild started. Readers see the <em>served</em> build. A build is <em>discarded</em> when
- *       it is replaced, dropped or canceled.
+ *       another build replaces it, when an operator <em>drops</em> (removes) the projection, or
+ *       when the rebuild that fills it is canceled.
  *   <li>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and a
- *       <em>run</em> of an instance lasts from one start to the next restart.
+ *       <em>run</em> of an instance lasts from one start to the next restart. The <em>sources</em>
+ *       of an instance are the tags or slice ranges that it reads.
+ *   <li>The <em>revision</em> of a stored offset or row is a number that increases whenever a
+ *       commit writes that offset or row.
  *   <li>A <em>release</em> is one deployed version of the application.
  *   <li>An <em>event group</em> is one of the Raft groups of the event store.
  *   <li>A build has a <em>gap</em> if deleted events were physically removed before it had read
@@ -61,7 +65,9 @@ public final class ProjectionRequests {
   /** A request that changes one projection. */
   public sealed interface Write<R> extends ProjectionWrite<R> {
     /**
-     * Returns the number of the build that the request changes. The default is the served build.
+     * Returns the number of the build whose state the store loads in order to process the request.
+     * The default is the served build. A request that keeps the default, such as {@link RecordGap},
+     * may still change another build.
      */
     default long inBuild() {
       return SERVED;
@@ -165,9 +171,9 @@ public final class ProjectionRequests {
 
   /**
    * Retires an instance of the served build, at the request of an operator whose application no
-   * longer starts the instance. The store then stops retaining deleted events until that instance
-   * has processed them. The request does nothing during a rebuild. The result is true if the
-   * instance is retired afterwards.
+   * longer starts the instance. The store then no longer retains deleted events for that instance,
+   * except in the slices of an entity type that other instances still read. The request does
+   * nothing during a rebuild. The result is true if the instance is retired afterwards.
    *
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs
@@ -236,13 +242,14 @@ public final class ProjectionRequests {
     }
 
     /**
-     * Returns the instance offsets that this commit advances. Among the waiting {@link AwaitView}
-     * requests, the store then checks only those again that wait for these offsets.
+     * Returns the instance offsets that this commit advances. The store then checks again only the
+     * {@link AwaitView} requests that are waiting for one of these offsets.
      *
-     * <p>The result is empty if the commit may affect these requests in another way, so that the
-     * store must check all of them again. That is the case for an operator's commit, which may also
-     * change how far slices count as processed, and for the first two commits of an instance, which
-     * may reveal that its source is not this store (see {@link WaitGoal#hasForeignSource}).
+     * <p>An empty {@code Optional} makes the store check all waiting requests again, because the
+     * commit may affect them in another way. An operator's commit (run 0) may also change how far
+     * the slices that an instance has taken over count as processed. A commit with a revision of at
+     * most 2, which includes {@link #ANY_REVISION}, may reveal that the projection does not read
+     * from this store (see {@link WaitGoal#hasForeignSource}).
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -487,9 +494,9 @@ public final class ProjectionRequests {
    *     nothing
    * @param thaws the number of {@link Step#THAW} steps of this rebuild so far ({@link
    *     ProjectionState.Rebuild#thaws}), as the caller has read it. If the stored value differs,
-   *     {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. The served build processes
-   *     further events after a thaw, so the caller's earlier check no longer proves that the
-   *     rebuild has caught up
+   *     {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing to this rebuild. The caller may
+   *     have found that the rebuild has caught up with the served build, but after a thaw the
+   *     served build may be ahead again
    */
   public record ChangeRebuild(
       String name, @JsonProperty("generation") long buildNumber, Step step, int thaws)
@@ -701,9 +708,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores the start of a tag or entity type. The build ignores the entities that were deleted as a
-   * whole up to that offset (see {@link SourceStarts}). The request does nothing if that source
-   * already has a start, or if the build has been discarded.
+   * Stores the <em>start</em> of a tag or entity type, which is an offset. The build ignores the
+   * entities that were deleted as a whole up to that offset (see {@link SourceStarts}). The request
+   * does nothing if that tag or entity type already has a start, if the build has already read from
+   * it, or if the build has been discarded.
    *
    * @param basedOn the lowest start among the build's other tags ({@link
    *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request also does nothing
@@ -787,11 +795,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads rows from the leader for a projection's handler, which normally reads from the replica on
-   * its own node, when that replica is behind. The leader does not confirm its leadership with a
-   * quorum, so the rows may be outdated, like rows from a follower. That is safe, because the
-   * handler's commit validates its reads. The result is empty if the leader's data does not contain
-   * the last commit of the handler's run.
+   * Reads rows from the leader for a projection's handler. A handler normally reads from the
+   * replica on its own node, and uses this request if that replica cannot answer, for example
+   * because it is behind. The leader does not confirm its leadership with a quorum, so the rows may
+   * be outdated, like rows from a follower. That is safe, because the handler's commit validates
+   * its reads. The result is empty if the leader's data does not contain the last commit of the
+   * handler's run.
    *
    * @param lastCommit any one of the offsets that the run stored with its latest transaction
    */
@@ -834,7 +843,7 @@ public final class ProjectionRequests {
   /**
    * Reads one page for each scan, in the given order, until the response is full. The response has
    * a page for at least the first scan. The request fails with a {@link SequenceConflict} if a scan
-   * uses an index that is not complete.
+   * uses an index that does not have entries for all rows.
    */
   public record ScanRows(String name, @JsonProperty("inGeneration") long inBuild, List<Scan> scans)
       implements Read<List<RowPage>>, Load {

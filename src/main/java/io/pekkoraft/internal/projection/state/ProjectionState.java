@@ -19,6 +19,9 @@ import java.util.stream.Stream;
  * has caught up. An object of this class describes one build, and refers to the second build
  * through {@code rebuilding}.
  *
+ * <p>A {@link Feed} describes what one query of the store reads, such as a tag or a slice range of
+ * an entity type.
+ *
  * @param view the state of the view, or empty if the projection stores only offsets or has not
  *     started in this build
  * @param skips the summary of the envelopes that the build has skipped, that is, passed without
@@ -61,15 +64,18 @@ public record ProjectionState(
   }
 
   /**
-   * The part of a projection's state that is stored once for all builds, and so survives a rebuild.
+   * The number and origin of a build, together with the state that all builds of the projection
+   * share. The store keeps one header per projection, that of the served build. {@link #ofRebuild}
+   * derives the header of the second build from it.
    *
-   * @param buildNumber the number of the build. It is part of all other stored keys of the
-   *     projection, so increasing it discards any number of keys at once
+   * @param buildNumber the number of the build. It is part of the stored keys of the build's
+   *     offsets and rows, so increasing it discards all of them at once
    * @param pause the latest request to pause or resume all instances
-   * @param clearedIn the number of the latest build that was empty when it became the served build,
-   *     for example because an operator dropped (deleted) the projection. A query that reads a view
-   *     page by page fails if this number changes between two pages. The switch to a filled rebuild
-   *     does not change the number, so the query can continue across that switch
+   * @param clearedIn the number of the latest build that was served from its start, and so began
+   *     empty for readers, for example because an operator dropped (deleted) the projection. A
+   *     query that reads a view page by page fails if this number changes between two pages. The
+   *     switch to a rebuild does not change the number, so the query can continue across that
+   *     switch
    */
   public record Header(
       @JsonProperty("generation") long buildNumber,
@@ -207,8 +213,8 @@ public record ProjectionState(
    * @param key the key of the instance's {@code ProjectionId}
    * @param sources the tags or slice ranges of this store that the instance reads. Empty if it
    *     reads another source, such as Kafka
-   * @param ownership the slices for which the instance records the progress. The instance has one
-   *     {@link Share} for each such range of slices
+   * @param ownership the slices that the instance <em>owns</em>, which means that it records how
+   *     far they are processed. The instance has one {@link Share} for each such range of slices
    * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no
    *     longer runs. The instance keeps its sources and its offset, so that it repeats no event if
    *     it starts again
@@ -271,8 +277,8 @@ public record ProjectionState(
     /**
      * Returns true if other instances have taken over all slices of this instance in a {@link
      * SliceHandover}. Such an instance stays in the store, so that the {@linkplain
-     * StoredOffset#revision revisions} of its offset never repeat. The result does not depend on
-     * {@link #isGivenUp}, which an operator sets with {@code ctl retire}.
+     * StoredOffset#revision revisions} of its offset never repeat. Despite its name, this method is
+     * unrelated to the command {@code ctl retire}, which sets {@link #isGivenUp}.
      */
     public boolean isRetired() {
       return !sources.isEmpty()
@@ -288,8 +294,8 @@ public record ProjectionState(
    * @param key the key of the instance or the partition
    * @param isOfPartition true if this is an entry of a {@code MergeableOffset}. All instances share
    *     such entries, because a Kafka partition can move between instances
-   * @param revision a number that increases by one with each commit, and is 0 before the first
-   *     commit
+   * @param revision a number that increases by one with each write of this offset, and is 0 before
+   *     the first write
    * @param run the number of the run that committed the offset. A run lasts from a start of the
    *     instance until its next restart. The value is 0 if the offset was set manually, and {@link
    *     SliceHandover#RUN} if that class wrote the offset

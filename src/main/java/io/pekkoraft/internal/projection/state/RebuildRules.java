@@ -8,15 +8,15 @@ import java.util.Optional;
 
 /**
  * Decides whether the readers of a view (a read model in the event store) may switch to its rebuild
- * once the rebuild has caught up. A rebuild fills a new build (a separate set of offsets and rows)
- * while readers still use the served build.
+ * once the rebuild has caught up. A rebuild fills a new <em>build</em> (a separate set of offsets
+ * and rows) while readers still use the old build, which is called the <em>served</em> build.
  *
  * <p>Catching up is not enough, because the store learns the sources of a build only as its
- * instances start. For example, if the instance for one of four tags has not started, the rebuild
- * has caught up with all its known sources, but a quarter of its rows are missing.
+ * projection instances start. For example, if the instance for one of four tags has not started,
+ * the rebuild has caught up with all its known sources, but a quarter of its rows are missing.
  *
- * <p>A parameter named {@code served} is the state of the served build, and must contain all
- * instances.
+ * <p>A parameter named {@code served} is the state of the served build. That state must list all
+ * instances of the projection, and not only the caller's instance.
  */
 public final class RebuildRules {
   private static final String AN_INSTANCE = "an instance for each part of its source";
@@ -55,10 +55,11 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns true if the served build can continue to process envelopes during its rebuild. It
-   * cannot if its source is not this store, because, for example, two consumers in one Kafka
-   * consumer group would divide the records between the two builds. In that case the served build
-   * processes no envelopes until the rebuild ends, and readers see its rows as they were.
+   * Returns true if the served build can continue to process envelopes during its rebuild, which
+   * requires that it is known to read only from this store. With an external source such as Kafka,
+   * the two builds would be two consumers in one consumer group, and each would receive only some
+   * of the records. If the result is false, the served build processes no envelopes until the
+   * rebuild ends, and readers see its rows as they were.
    */
   public static boolean canRunBesideRebuild(ProjectionState served) {
     return !SourcePositions.of(served).isEmpty() && !hasForeignSource(served);

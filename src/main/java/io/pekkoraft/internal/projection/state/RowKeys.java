@@ -9,13 +9,13 @@ import java.util.Optional;
 
 /**
  * Encodes the table name into the row keys and index ids of a view (a read model in the event
- * store), so that all tables of the view share one key space. Commits, backfills (which add the
- * existing rows to a new index) and the removal of deleted keys can then treat all tables as one.
+ * store), so that all tables of the view share one key space. The code that stores, indexes and
+ * deletes rows can then treat all tables as one.
  *
  * <p>The <em>stored key</em> of a row consists of the name of its table, a zero character and the
- * row's key within the table. The id of an index starts with the name of its table and a slash. An
- * <em>index key</em> consists of the id of an index, a zero byte and an indexed value. These
- * encodings are part of the on-disk format.
+ * row's key within the table. The id of an index starts with the name of its table and a slash,
+ * unless the table is {@link #UNNAMED}. An <em>index key</em> consists of the id of an index, a
+ * zero byte and an indexed value. These encodings are part of the on-disk format.
  */
 public final class RowKeys {
   /** The name of the unnamed table, whose row type is the type that the view itself declares. */
@@ -48,10 +48,10 @@ public final class RowKeys {
   }
 
   /**
-   * Returns the <em>failure key</em> of an index: the index key that is stored for a row whose real
-   * keys for that index cannot be computed. A failure key starts with a zero byte, so it is outside
-   * the key range of every index. Like any index key, it is removed when the row is rewritten or
-   * deleted.
+   * Returns the <em>failure key</em> of an index. If the values of a row for that index cannot be
+   * computed, the row gets this index key in place of its regular keys for the index. A failure key
+   * starts with a zero byte, so it is outside the key range of every index. Like any index key, it
+   * is removed when the row is rewritten or deleted.
    */
   public static Bytes failureKeyOf(String index) {
     return Bytes.wrap(RecordOutput.utf8('\0' + index + '\0'));

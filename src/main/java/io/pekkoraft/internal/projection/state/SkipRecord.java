@@ -19,10 +19,11 @@ import java.util.Optional;
  * @param cause the class name of the exception, or an empty string for {@link Reason#MOVED}
  * @param at the time of the skip, in milliseconds since 1970
  * @param event the identity of the event, which stays available after the event is deleted. Empty
- *     if the envelope does not come from this store, or if version 0.3.0 wrote the record. An
- *     instance identifies an envelope by the entry that the store's query has emitted last, so the
- *     value is also empty if the query had already emitted a later entry, for example into a buffer
- *     of the application
+ *     if the envelope does not come from this store, or if version 0.3.0 of this library wrote the
+ *     record. The value is also empty if the store's query had already emitted a later event when
+ *     the instance received the envelope, for example because the application buffers the source.
+ *     The reason is that an instance takes the identity from the event that the query has emitted
+ *     last
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {
@@ -34,7 +35,7 @@ public record SkipRecord(
   /**
    * Identifies a skipped event or a skipped change of a durable state.
    *
-   * @param persistenceId the persistence id, including its namespace prefix
+   * @param persistenceId the persistence id, including the prefix of its namespace (tenant)
    * @param number the sequence number of the event, or the revision of the durable state
    */
   public record Event(String persistenceId, long number) {
@@ -56,8 +57,8 @@ public record SkipRecord(
      */
     SETTING,
     /**
-     * The instance's offset was set manually, or to the initial offset with which the application
-     * lets a new projection start. Such a move may have skipped or repeated many envelopes.
+     * The instance's offset was set manually, or the application has made a new projection start at
+     * an initial offset. Such a move may have skipped or repeated many envelopes.
      */
     MOVED
   }
@@ -70,10 +71,11 @@ public record SkipRecord(
    * Returns true if the skipped event may belong to the given entity. If the record does not
    * identify the event, the only evidence is the slice that is encoded in the offset (see {@link
    * Offsets}). Returns false for {@link Reason#MOVED}, because a move skips no particular event.
-   * Callers must therefore also ask {@link UnprocessedEvents}, which reports that an offset was
-   * moved.
+   * Callers must therefore also ask {@link UnprocessedEvents}, which reports that the offset of a
+   * view (a read model in the event store) was moved.
    *
-   * @param persistenceId the persistence id of the entity, including its namespace prefix
+   * @param persistenceId the persistence id of the entity, including the prefix of its namespace
+   *     (tenant)
    */
   public boolean mayBeOf(String persistenceId) {
     if (reason == Reason.MOVED) {

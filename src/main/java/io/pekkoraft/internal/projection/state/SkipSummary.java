@@ -7,17 +7,17 @@ import java.util.TreeMap;
 /**
  * A summary of the envelopes that a projection has skipped (passed without processing them) since
  * it was created or rebuilt, with the operators' pending requests to skip an envelope. The store
- * keeps a {@link SkipRecord} for each skip until the list reaches its size limit, and only counts
- * further skips.
+ * adds a {@link SkipRecord} to a list for each skip. Once the list has reached its size limit,
+ * further skips are only counted.
  *
  * @param count the total number of skips
  * @param listed the number of skips that are stored in the list
  * @param listedBytes the total size of the records in the list
- * @param isMoved true if the offset of a projection with a view (a read model in the event store)
- *     was set manually or from an initial offset. The view may then be missing events that are not
- *     listed, or may have processed some events twice
- * @param orders for each instance key, the offset of the envelope that an operator has allowed the
- *     instance to skip
+ * @param isMoved true if the projection has a view (a read model in the event store), and an offset
+ *     was set manually or the application has made the projection start at an initial offset. The
+ *     view may then be missing events that are not listed, or may have processed some events twice
+ * @param orders the pending requests: for the key of a projection instance, the offset of the
+ *     envelope that an operator has allowed the instance to skip
  */
 public record SkipSummary(
     long count, int listed, int listedBytes, boolean isMoved, Map<String, String> orders) {
@@ -32,7 +32,7 @@ public record SkipSummary(
 
   /**
    * Returns true if some skips are missing from the list. It is then unknown which entities the
-   * skips affect, so the status reports the projection as incomplete.
+   * skips affect.
    */
   public boolean hasUnlisted() {
     return count > listed;

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /**
  * Moves slices between the instances of a projection, so that the number of instances can change in
  * a rolling deployment. The store applies these rules to the stored state when an instance
- * registers its sources.
+ * registers its <em>sources</em>. Each source is a {@link Feed}, such as a tag or a slice range of
+ * an entity type. An instance <em>owns</em> a slice if it records how far that slice is processed.
  *
  * <p>One offset per instance is not enough for such a change. Suppose that slices 0-511 are
  * processed up to offset 70 and slices 512-1023 up to offset 90, and that one new instance replaces
@@ -27,12 +28,14 @@ import java.util.stream.Stream;
  * <p>Old and new instances run side by side for a while. If each instance simply took its slices
  * when it started, they would take the slices from each other again and again. So an instance first
  * <em>asks</em> the current owner, by storing a timestamp in the owner's {@link SliceOwnership}. A
- * running owner <em>answers</em> with a {@code ClaimSlices} request, which clears the timestamp.
- * Slices that their owner still reads move only if the owner does not answer in time.
+ * running owner <em>answers</em> with a {@code ClaimSlices} request, which clears the timestamp,
+ * and keeps its slices. Slices that are still among their owner's sources move only if the owner
+ * does not answer in time.
  *
- * <p>The clock affects only which instance does the work, and not correctness. A handover
- * increments the revisions of both instances' offsets, so the store rejects all their commits that
- * are in flight.
+ * <p>The clock affects only which instance does the work, and not correctness. Each stored offset
+ * has a <em>revision</em>, which counts its writes, and the store rejects a commit that is based on
+ * an outdated revision. When an instance takes slices that their owner still reads, the revisions
+ * of both instances are incremented, so the store rejects all their commits that are in flight.
  */
 public final class SliceHandover {
   /**
@@ -98,8 +101,9 @@ public final class SliceHandover {
 
   /**
    * Returns true if the given sources add an entity type to an instance that already owns slices,
-   * so that the instance would start to read that type from its current offset. Such a change is
-   * treated as a handover, so that a run without the new type can no longer commit.
+   * so that the instance would start to read that type from its current offset. Like a handover,
+   * such a change increments the revision of the offset, so that a run without the new type can no
+   * longer commit.
    */
   public static boolean addsType(ProjectionState state, String key, List<Feed> sources) {
     var instance = state.instanceOrNew(key);
@@ -160,10 +164,10 @@ public final class SliceHandover {
       shares.addAll(current.within(sources));
       shares.addAll(current.without(sources));
     }
-    // Choose the start of the slices that never had an owner. If the instance has not read their
-    // entity type before, they start at the instance's offset, for example at the initial offset
-    // that the application has given a new instance. Otherwise, the instance reached its offset by
-    // reading only other slices of that type, so the new slices start at 0.
+    // Choose the start of the slices that never had an owner. If their entity type is new to the
+    // instance, they start at the instance's offset, for example at the initial offset that the
+    // application has given a new instance. If the instance has read other slices of that type, its
+    // offset applies only to those slices, so the new slices start at 0.
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }
@@ -179,8 +183,8 @@ public final class SliceHandover {
     var isSilent =
         ownership.askedAt() != 0 && Math.abs(now - ownership.askedAt()) >= PATIENCE_MILLIS;
 
-    // Read the owner's offset already now. If that offset is not a Sequence, offsetOf throws, so
-    // the handover fails immediately instead of after the wait for the owner's answer.
+    // Read the owner's offset even if the owner still has time to answer. If that offset is not a
+    // Sequence, offsetOf throws, so the handover fails immediately instead of after the wait.
     var processedTo = isWanted ? offsetOf(other) : 0;
 
     var kept = new ArrayList<Share>();

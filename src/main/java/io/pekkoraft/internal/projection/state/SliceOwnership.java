@@ -10,14 +10,15 @@ import java.util.List;
  * only through a {@link SliceHandover}.
  *
  * @param shares the owned slice ranges. Each range is either entirely within the instance's sources
- *     or entirely outside them. The instance has read a range outside its sources in an earlier
- *     release of the application. It keeps that range so that the next owner knows how far the
- *     range is processed
+ *     (the queries that it currently reads) or entirely outside them. A range is outside if the
+ *     instance has stopped reading it, for example with a new release of the application. The
+ *     instance keeps such a range so that the next owner knows how far the range is processed
  * @param changedAt the revision that the last handover assigned to the instance's stored offset, or
  *     0 if there has been no handover. The revision is a counter that increases with each write of
  *     that offset
- * @param askedAt the time at which another instance asked for some of the slices, in milliseconds
- *     since 1970, or 0 if no such request is unanswered
+ * @param askedAt the time at which another instance asked to take over some of the slices, in
+ *     milliseconds since 1970, or 0 if no such request is pending. The owner resets the value to 0
+ *     to show that it is still running
  */
 public record SliceOwnership(List<Share> shares, long changedAt, long askedAt) {
 

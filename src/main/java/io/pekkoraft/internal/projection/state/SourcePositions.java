@@ -42,11 +42,17 @@ public final class SourcePositions {
   private SourcePositions() {}
 
   /**
-   * Returns the positions of one build. The result also has positions without an instance in two
-   * cases: for the unread slices of an entity type of which the build reads some slices, and for
-   * the {@linkplain ProjectionState#formerSources sources of the previous build} that this build
-   * has not started to read. Apart from the second case, the result is empty until an instance has
-   * run a query of this store.
+   * Returns the positions of one build. The result also has positions without an instance, in two
+   * cases:
+   *
+   * <ul>
+   *   <li>The build reads some slices of an entity type, but no instance reads the other slices.
+   *   <li>The build has not started to read one of the {@linkplain ProjectionState#formerSources
+   *       sources of the previous build}.
+   * </ul>
+   *
+   * Apart from the second case, the result is empty until an instance has run a query of this
+   * store.
    */
   public static List<Position> of(ProjectionState state) {
     var positions = new ArrayList<Position>();
@@ -94,9 +100,9 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns true if the feed may contain entries of the entity with the given persistence id. Any
-   * tag in the entity's namespace may, because the tags of an event are unknown once it has been
-   * physically removed.
+   * Returns true if the feed may contain entries of the entity with the given persistence id. The
+   * result is true for every tag in the entity's namespace (tenant), because the tags of an event
+   * are unknown once the event has been physically removed.
    */
   public static boolean mayHaveEntity(Feed feed, String id) {
     return Namespace.of(feed.name()).contains(id)
@@ -115,8 +121,8 @@ public final class SourcePositions {
 
   /**
    * Returns the sources of the previous build that the next build does not read. If the next build
-   * reads only different sources, such as slices instead of tags, those count as a replacement, and
-   * the result is empty.
+   * has sources, but none in common with the previous build, the result is empty. The application
+   * is then assumed to have replaced the sources on purpose, for example tags with slices.
    */
   public static List<Feed> leftOut(List<Feed> former, List<Feed> next) {
     var isReplaced = !next.isEmpty() && next.stream().noneMatch(former::contains);

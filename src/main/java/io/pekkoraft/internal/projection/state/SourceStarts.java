@@ -10,28 +10,31 @@ import java.util.stream.Stream;
 
 /**
  * Decides which removed entities a build of a projection ignores. A build is the offsets and rows
- * of a projection since it was created or since a rebuild started. An entity is <em>removed</em> by
- * the commands {@code delete-entity} and {@code erase}.
+ * of a projection since it was created or since a rebuild started. An entity is <em>removed</em>
+ * when an operator deletes it as a whole, with the command {@code delete-entity} or {@code erase}.
+ * Its events are then marked as deleted, and are <em>swept</em> (physically deleted) later.
  *
- * <p>Normally, a build has a <em>gap</em>, and is incomplete, if events were physically deleted
- * before it had read them. If every removal counted as a gap, all new views (read models in the
- * event store) of an application that has ever erased a customer would be incomplete.
+ * <p>Normally, a build has a <em>gap</em> if events were swept before it had read them, and its
+ * status then reports it as incomplete. If the events of every removed entity counted as a gap, all
+ * new views (read models in the event store) of an application that has ever erased a customer
+ * would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
- * the last offset of the store at a time when the source had been recorded, but no instance had
- * read from it yet. The build receives no event of an entity that was removed up to the start, even
- * if the event is still stored. The events of an entity that is removed later are retained until
- * the build has processed them, and there is a gap if that retention is cut short. So a view
- * contains either all or none of a removed entity's events, unless it reports that it is
- * incomplete.
+ * the offset of the store's latest write, taken after an instance has registered the source and
+ * before any instance reads from it. The build receives no event of an entity that was removed up
+ * to the start, even if the event is still stored. If an entity is removed later, the store delays
+ * the sweep of its events until the build has processed them. That delay is limited, and a sweep of
+ * unprocessed events causes a gap. So a view contains either all or none of a removed entity's
+ * events, unless it reports that it is incomplete.
  *
- * <p>The start belongs to the source and not to an instance, so it survives a handover of slices.
- * The state that is passed to each method must contain all instances.
+ * <p>The start belongs to the source and not to an instance, so it stays the same when slices move
+ * between instances. The state that is passed to each method must list all instances of the
+ * projection.
  */
 public final class SourceStarts {
   /**
-   * The start with which a build ignores no removed entity. Version 0.3.0 did not store starts, so
-   * the sources that it has read have this start.
+   * The start with which a build ignores no removed entity. Version 0.3.0 of this library did not
+   * store starts, so the sources that were already read with that version have this start.
    */
   public static final long BEGINNING = 0;
 

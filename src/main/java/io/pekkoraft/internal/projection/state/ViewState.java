@@ -81,7 +81,10 @@ public record ViewState(
    * @param shape a hash of the tables and of the fields of their rows
    */
   public record Release(int version, String shape) {
-    /** The value for an operator's changes, and for a projection without a view. */
+    /**
+     * The value that stands for no release. It is used when an operator changes rows, and for a
+     * projection without a view.
+     */
     public static final Release NONE = new Release(0, "");
   }
 
@@ -96,11 +99,11 @@ public record ViewState(
    * @param declared the sorted ids of the indexes for which entries are currently written
    * @param complete the ids of the complete indexes
    * @param backfillFrom the key at which the backfill continues, or empty if no backfill is
-   *     pending. The rows from this key on may have entries for a different set of indexes. It is
-   *     never the key of a deleted row, because an erasure must be able to remove every copy of
-   *     such a key
-   * @param changedAt the offset of the last write that changed the declared indexes or advanced the
-   *     backfill
+   *     pending. The rows from this key on may have entries for a different set of indexes. The key
+   *     is never that of a deleted row, because no copy of such a key may remain when deleted data
+   *     is erased from disk
+   * @param changedAt the offset (the position in the order of all writes to the event store) of the
+   *     last write that changed the declared indexes or advanced the backfill
    * @param failedRows for each index that has failed, the number of rows whose value in that index
    *     could not be computed (see {@link RowKeys#failureKeyOf}). Such an index answers no query,
    *     even if it is listed in {@code complete}
@@ -191,9 +194,10 @@ public record ViewState(
   }
 
   /**
-   * Returns the state in which rows are written with the given indexes, starting with the write at
-   * the given offset. If these differ from the declared indexes, a backfill of the existing rows
-   * starts at the first row.
+   * Returns the state in which rows are written with the given indexes. If these differ from the
+   * declared indexes, a backfill of the existing rows starts at the first row.
+   *
+   * @param offset the offset of the current write in the event store, for {@link Indexes#changedAt}
    */
   public ViewState declaring(List<String> ids, long offset) {
     return ids.equals(indexes.declared()) ? this : refilling(ids, offset);
@@ -211,8 +215,9 @@ public record ViewState(
 
   /**
    * Returns the state after a release that declares only the given tables has processed events. All
-   * other tables are marked as missing events. This cannot be decided when a release starts,
-   * because two releases may both start before the first event is processed.
+   * other tables are marked with {@link Table#lacksEvents}. The mark cannot be set when a release
+   * starts, because two releases may both start before the first event is processed, and it is then
+   * still unknown which of them will process events.
    */
   public ViewState writtenWithOnly(List<String> declared) {
     var next = this;

@@ -18,13 +18,14 @@ import java.util.Optional;
  * reader may continue. The goal is either one event of an entity ({@link Event}) or all writes that
  * were acknowledged when the wait started ({@link Current}).
  *
- * <p>A goal is compared with the view's {@linkplain SourcePositions positions}, each of which
- * records how far one feed (a tag or a slice range) is processed. The store learns which feeds an
- * instance reads only when the instance starts. So a view that has processed tag "a" to its end may
- * still be missing all events of tag "b", and the store cannot detect that. A goal therefore also
+ * <p>A goal is compared with the view's {@linkplain SourcePositions positions}. Each position
+ * records up to which offset (place in the order of all writes to the store) one feed (a tag or a
+ * slice range) is processed. The store learns which feeds an instance of the view's projection
+ * reads only when the instance starts. So a view that has processed tag "a" to its end may still be
+ * missing all events of tag "b", and the positions do not show that. A goal therefore also
  * specifies which feeds the view must read, and is not reached until the view reads them.
  *
- * <p>All persistence ids and source names in a goal include their namespace prefix.
+ * <p>All persistence ids and source names in a goal include the prefix of their namespace (tenant).
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
@@ -45,8 +46,9 @@ public sealed interface WaitGoal {
   List<Position> partsOf(List<Position> all);
 
   /**
-   * Returns the relevant positions whose offsets are below the goal, and that may therefore have
-   * entries left to process.
+   * Returns those of the {@link #partsOf} positions that may have entries left to process: the
+   * positions below {@link #upTo}, and all positions of durable states (see {@link
+   * SourceBacklog#targetOf}).
    */
   default List<Position> openParts(List<Position> all) {
     return partsOf(all).stream()
@@ -98,8 +100,8 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns true if the event had been physically removed when the wait started, so that its tags
-     * are unknown.
+     * Returns true if the event was not stored when the wait started, so that its tags are unknown.
+     * The event had then been physically removed, or its sequence number had never been used.
      */
     public boolean wasGone() {
       return tags().isEmpty();
@@ -180,9 +182,10 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns the positions of the retired instances that stopped before the event, except those
-     * whose feed another instance reads. An operator retires an instance with {@code ctl retire} to
-     * declare that it no longer runs, so these positions will not advance.
+     * Returns the positions of the retired instances that stopped before the event. An operator
+     * retires an instance with {@code ctl retire} to declare that it no longer runs, so these
+     * positions will not advance. A position is omitted if its feed is also among the view's
+     * regular positions, for example because another instance reads that feed.
      */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()

@@ -34,17 +34,18 @@ import org.apache.pekko.Done;
 /**
  * Detects and records the gaps of one build of a projection. A build is the offsets and rows of a
  * projection since it was created or since a rebuild started. It has a <em>gap</em> if deleted
- * events were <em>swept</em>, that is, physically removed, before it had read them.
+ * events were <em>swept</em>, that is, physically removed, before it had read them. The application
+ * or an operator can <em>accept</em> a gap. Otherwise, the build has <em>missed</em> the events.
  *
  * <p>For each feed (such as a tag or a slice range of an entity type), the store remembers up to
- * which offset events have been swept. A projection whose offset is lower has a gap, and any node
- * can detect this, even while the projection is paused. For example, an instance at offset 70 has a
- * gap if event 80 of its tag has been swept. Once the instance has passed offset 80, nothing would
- * reveal the gap any more. So the instance's query waits at that point until the gap has been
- * recorded.
+ * which offset events have been swept. A projection whose <em>position</em> (its offset in that
+ * feed) is lower has a gap, and any node can detect this, even while the projection is paused. For
+ * example, an instance at offset 70 has a gap if event 80 of its tag has been swept. Once the
+ * instance has passed offset 80, nothing would reveal the gap any more. So the instance's query
+ * waits at that point until the gap has been recorded.
  *
- * <p>Entities that were removed as a whole before the build started do not count as a gap. See
- * {@link SourceStarts}.
+ * <p>An entity is <em>removed</em> if an operator deletes it as a whole. Entities that were removed
+ * before the build started normally do not count as a gap. See {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 
@@ -64,8 +65,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    *
    * @param begunIn the stored state at the time when the instance last started or restarted
    * @return a stage that fails with an {@link IllegalStateException} if events that the instance
-   *     needs have been swept. All feeds of an instance share one offset, so the stage also fails
-   *     if the instance adds a feed that has events before that offset
+   *     needs have been swept. It can also fail if the instance adds the feed to its existing
+   *     feeds, because all feeds of an instance share one offset, and the new feed's events before
+   *     that offset would be left out. That second check applies only if the projection has a view
+   *     (a read model in the event store) or the feed adds an entity type
    */
   public CompletionStage<Done> admit(
       ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
@@ -149,10 +152,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * Makes one attempt to store the start of a source.
    *
    * <p>Different tags receive their starts at different times. If an entity whose events have two
-   * tags is removed between the two starts, the view receives the events with the first tag but
-   * ignores the others. This method records that case as a gap. It reads the state after {@code
-   * end} was determined, so the state contains every tag that can have an earlier start than this
-   * source.
+   * tags is removed between the two starts, the build receives its events under the tag with the
+   * earlier start, but not under the other tag. This method records that case as a gap. It reads
+   * the state after {@code end} was determined, so the state contains every tag that can have an
+   * earlier start than this source.
    */
   private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
     return read(/* mayBeStale= */ false)
@@ -218,8 +221,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             && !state.skips().isMoved()
             && !instance.sources().isEmpty();
     var start = isAdded ? OptionalLong.of(0) : SourcePositions.numberOf(state.offsetOf(key));
-    // Skip the check for a timestamp offset or an offset of another source, because only the query
-    // can determine where such an offset starts.
+    // Skip the check if the stored offset is not a Sequence, for example if it is a timestamp. Only
+    // the query can determine at which event such an offset starts.
     if (start.isEmpty()) {
       return completedStage(Optional.empty());
     }
@@ -286,7 +289,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Returns true if, for any of the positions, the feed has an event after the position, or had
-   * such an event that has since been swept.
+   * such an event that has since been swept. Swept events whose loss is accepted, or that belong to
+   * a removed entity which the build ignores, do not count.
    */
   public CompletionStage<Boolean> hasEventsAfter(
       ProjectionState state, List<Position> positions, boolean mayBeStale) {
@@ -311,8 +315,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Records an operator's consent that instances may start without the events that have been swept
-   * so far. In contrast to {@link #accept}, the build counts as complete until an instance actually
-   * needs the consent.
+   * so far. In contrast to {@link #accept}, this method records no accepted gap yet. That happens
+   * only when an instance turns out to lack such events.
    */
   public CompletionStage<Done> consent() {
     return stored.write(new ChangeConsent(stored.name(), buildNumber, ChangeConsent.Step.GIVE));

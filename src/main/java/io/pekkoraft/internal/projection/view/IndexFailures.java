@@ -12,10 +12,11 @@ import org.slf4j.LoggerFactory;
  * event store) throws an exception. Each run of a projection instance (from a start until the next
  * restart) has its own object.
  *
- * <p>An index that is in use must contain every row, so the processing of the event fails. A new
- * index that is still being filled encounters rows that were written before it existed, and no
- * reader relies on it yet. In that case only the index is marked as failed, and the processing of
- * events continues. This class is thread-safe.
+ * <p>An index is <em>in use</em> if it answers queries. Such an index must contain every row, so
+ * the exception fails the processing of the event. A new index is not in use until entries have
+ * been added for all existing rows, which its function may not be able to handle. No reader relies
+ * on that index yet, so only the index is marked as failed, and the processing of events continues.
+ * This class is thread-safe.
  */
 final class IndexFailures {
   private static final Logger LOG = LoggerFactory.getLogger(IndexFailures.class);
@@ -23,8 +24,8 @@ final class IndexFailures {
   private final Consumer<Throwable> listener;
 
   /**
-   * The ids of the indexes that the run declares, but that cannot answer queries because they are
-   * incomplete or have failed.
+   * The ids of the indexes that the run declares, but that are not in use, because they do not
+   * contain all rows yet or have failed.
    */
   private volatile List<String> unusable = List.of();
 

@@ -47,7 +47,8 @@ final class IndexKeys {
 
   /**
    * Returns the index keys of a row, one for each combination of the values of its parts. The keys
-   * are sorted and distinct.
+   * are sorted and distinct. If the first part has no value, the row has no keys. A later part
+   * without a value counts as null.
    *
    * @param values for each part of the index, the row's values for that part
    */

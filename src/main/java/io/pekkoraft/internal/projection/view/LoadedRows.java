@@ -143,8 +143,8 @@ final class LoadedRows {
   }
 
   /**
-   * Removes everything that has been loaded from {@code misses}. Returns true if something is still
-   * missing and the loaded rows do not exceed {@link #MAX_BYTES}.
+   * Removes from {@code misses} the rows and ranges that are now loaded. Returns true if something
+   * is still missing and the loaded rows do not exceed {@link #MAX_BYTES}.
    */
   boolean lacks(Misses misses) {
     misses.keys.removeIf(this::has);

@@ -32,7 +32,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 public final class MemoryView<R> {
   /**
    * The maximum size of a batch, which is the set of writes that the event store puts into one Raft
-   * command. The value corresponds to the default of {@code pekko-raft.proposals.max-command-size}.
+   * command. The value is close to the limit that the real store derives from the default of {@code
+   * pekko-raft.proposals.max-command-size}.
    */
   private static final int BATCH_BYTES = 190 << 10;
 

@@ -35,8 +35,7 @@ public final class OffsetInspector {
   /**
    * Creates an inspector that measures ages from the current time.
    *
-   * @param mayBeStale true if a deposed leader may answer the reads, so that they do not need a
-   *     quorum
+   * @param mayBeStale true if the reads may return outdated data, so that they do not need a quorum
    */
   public OffsetInspector(
       ActorSystem<?> system, EventClient client, Duration timeout, boolean mayBeStale) {

@@ -26,8 +26,9 @@ import scala.collection.immutable.Map$;
 /**
  * Sets the offset of a projection instance manually, for an operator or for Pekko's {@code
  * ProjectionManagement}. The same commit adds the move to the projection's list of skipped
- * envelopes. If the projection has a view (a read model in the event store), the view then counts
- * as incomplete, because it may have missed or repeated events.
+ * envelopes (those that it has passed without processing them). If the projection has a view (a
+ * read model in the event store), the status then reports the view as <em>incomplete</em>, because
+ * the view may have missed or repeated events.
  *
  * @param state the state of the projection on which the move is based. The move fails if the offset
  *     has changed since this state was read
@@ -133,8 +134,9 @@ public record OffsetMove(
   }
 
   /**
-   * Rejects a forward move that would skip no event. Adding one to an offset is a common way to
-   * skip an event, but it would have no effect in this store, whose offsets are not consecutive.
+   * Rejects a forward move that stops before the next event. If there is no next event, only a move
+   * by exactly one is rejected. An operator may try to skip an event by adding one to the offset,
+   * but that has no effect in this store, whose offsets are not consecutive.
    */
   private void requirePassesAnEvent(long from, long offset, Optional<Entry> next) {
     if (next.map(it -> it.offset() > Offsets.ofWhole(offset)).orElse(offset == from + 1)) {

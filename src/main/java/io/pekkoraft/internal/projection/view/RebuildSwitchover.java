@@ -117,8 +117,8 @@ public record RebuildSwitchover(
    * served build, unless that build must stay frozen for the whole rebuild (see {@link
    * RebuildRules#canRunBesideRebuild}).
    *
-   * @param frozen a state that was read during the freeze, so the served build contains no event
-   *     that was written after this read
+   * @param frozen a state that was read during the freeze. Until it is thawed, the served build
+   *     therefore contains only events that were already stored at that time
    */
   private CompletionStage<Done> switchOrThaw(ProjectionState frozen) {
     return hasAllEvents(frozen, PAUSES_WHILE_FROZEN)
@@ -160,8 +160,9 @@ public record RebuildSwitchover(
   }
 
   /**
-   * Returns true if the rebuild is ready for the switch and, within the given number of pauses,
-   * processes all events that are stored now.
+   * Returns true if the rebuild processes all events that are stored now, within the given number
+   * of pauses. The result is false if the projection is paused, or if {@link RebuildRules#obstacle}
+   * prevents the switch.
    */
   private CompletionStage<Boolean> hasAllEvents(ProjectionState state, int pauses) {
     if (!isReady(state)) {

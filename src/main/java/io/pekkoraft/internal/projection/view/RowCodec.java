@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * names that row.
  */
 final class RowCodec<R> {
-  /** The maximum size of a row's key, and of an indexed value. */
+  /** The maximum size in bytes of a row's key, and of an indexed value. */
   private static final int MAX_KEY_BYTES = 1024;
 
   /** The maximum number of values that one row may have in one index. */
@@ -186,9 +186,9 @@ final class RowCodec<R> {
   }
 
   /**
-   * Computes the index keys of a stored row, for filling a new index. Like a write, this method
-   * uses the deserialized row, because a serializer may round a value, and a write must produce the
-   * same keys as this method does later. For each index whose keys cannot be computed, the result
+   * Computes the index keys of a stored row, for filling a new index. The keys are computed from
+   * the deserialized row. {@link #encode} does the same, so that both methods produce the same keys
+   * even if the serializer rounds a value. For each index whose keys cannot be computed, the result
    * contains the index's {@linkplain RowKeys#failureKeyOf failure key}.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
@@ -224,7 +224,7 @@ final class RowCodec<R> {
       int maxBytes,
       Predicate<String> mayFail,
       Function<ViewIndex<R, ?>, List<Bytes>> keysOf) {
-    // Process the indexes that already answer queries first. All indexes of a row share one size
+    // Start with the indexes that already answer queries. All indexes of a row share one size
     // limit, and exceeding it should fail a new index rather than an index on which readers rely.
     var indexes = new ArrayList<ViewIndex<R, ?>>(table.indexes());
     if (indexFailures.anyMayFail()) {

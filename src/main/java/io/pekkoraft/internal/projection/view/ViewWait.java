@@ -27,7 +27,7 @@ import org.apache.pekko.Done;
 
 /**
  * A single wait for a view (a read model in the event store) to catch up with a {@link WaitGoal},
- * such as "event 7 of this entity". {@link ViewWaits} creates one instance for each call by the
+ * such as "event 7 of this entity". {@link ViewWaits} creates one object for each call by the
  * application. The wait applies to the build (the set of rows) that the view serves to readers, and
  * writes nothing.
  *
@@ -40,18 +40,18 @@ import org.apache.pekko.Done;
  *
  * <ul>
  *   <li>The hold time has expired.
- *   <li>The events are stored in other event groups, which the leader cannot inspect.
- *   <li>The projection may have skipped events, or may have missed events that were deleted and
- *       swept (physically removed) before it read them.
+ *   <li>The store has other event groups, whose events the leader cannot inspect.
+ *   <li>The projection may have passed events without processing them, for example because they
+ *       were deleted and swept (physically removed) before it read them.
  * </ul>
  *
- * <p>Each step starts when the previous step has received its response, so only {@link #expire} can
+ * Each step starts when the previous step has received its response, so only {@link #expire} can
  * run concurrently with a step.
  */
 final class ViewWait {
   /**
    * The maximum time for which the leader holds one request before it responds. The leader is not
-   * notified when a wait is cancelled, so this limit determines how long an abandoned request uses
+   * notified when a wait is canceled, so this limit determines how long an abandoned request uses
    * the leader's resources.
    */
   static final Duration MAX_HOLD = Duration.ofSeconds(10);
@@ -172,9 +172,10 @@ final class ViewWait {
   }
 
   /**
-   * Continues a wait that the leader could not decide. The leader has found no unprocessed event,
-   * but it can inspect only its own event group. This method checks the other groups for
-   * unprocessed events, and then either waits again or calls {@link #finish}.
+   * Continues a wait that the leader could not decide, and fails it if the goal can never be
+   * reached. If the store has only one event group, this method calls {@link #finish} directly.
+   * Otherwise, it first searches the groups for unprocessed events, which the leader cannot do, and
+   * waits again if it finds any.
    *
    * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
    *     or an earlier event of the same entity
@@ -221,7 +222,8 @@ final class ViewWait {
    * Completes the wait after the projection's offsets have passed the goal. The offsets do not
    * prove that the events were processed, so the wait fails if a relevant event may have been
    * skipped (passed without processing it), or swept (physically removed) before the projection
-   * read it.
+   * read it. A skip that the store has listed as a record fails only a wait for an event (see
+   * {@code hasSkipped} at {@link #decide}), and not a wait for {@link WaitGoal.Current}.
    */
   private CompletionStage<Void> finish(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     if (state.skips().isMoved() || state.skips().hasUnlisted()) {

@@ -104,9 +104,10 @@ public final class ViewWriter {
    * The result of {@link ViewWriter#commitSome}.
    *
    * @param steps the number of steps that were committed. It is 0 if the first step failed, or if
-   *     the handler needs an index that is still being filled
+   *     the handler needs an index that the backfill is still filling
    * @param offsets the offsets that were stored with these steps
-   * @param skips the records of skipped envelopes that were stored with these steps
+   * @param skips the records that were stored with these steps for skipped envelopes, which are
+   *     envelopes that the projection has passed without processing them
    * @param failure the exception that the handler threw in the first step, or the reason why the
    *     changes of that step cannot be stored
    */
@@ -302,9 +303,12 @@ public final class ViewWriter {
     }
 
     /**
-     * Sends the transaction to the event store. If the handler has failed, the transaction contains
-     * no changes and only validates the handler's reads. Another instance may have changed those
-     * rows, in which case the step is retried instead of being reported as failed.
+     * Sends the transaction to the event store.
+     *
+     * <p>If the handler has failed in the first step, the transaction contains no changes, and the
+     * event store only validates the handler's reads. If another instance has changed those rows,
+     * the step is retried instead of being reported as failed. If the failed step has read without
+     * a quorum, it is retried immediately, and nothing is sent.
      */
     CompletionStage<Result> commit(RowBuffer buffer) {
       if (buffer.failure().isPresent() && buffer.source.mayBeOutdated()) {
@@ -344,9 +348,9 @@ public final class ViewWriter {
 
     /**
      * Returns the reservation to send with the commit. A reservation blocks competing commits for a
-     * limited time, and a duration of 0 requests no reservation. The duration is the time that the
-     * transaction has already spent, within a lower and an upper limit. The reservation should last
-     * for another attempt, and a slow handler makes each attempt take longer.
+     * limited time, and a duration of 0 requests no reservation. The reservation should last for
+     * another attempt, which takes longer if the handler is slow. The duration is therefore the
+     * time that the transaction has already spent, within a lower and an upper limit.
      */
     Reservation reservation() {
       var waited = clock.read().millis() - waitingSince;
@@ -360,9 +364,9 @@ public final class ViewWriter {
   }
 
   /**
-   * Updates the writer's record of which indexes are in use, from a newly read state of the view.
-   * An exception from the function of an index that is in use fails the envelope; see {@link
-   * IndexFailures}.
+   * Updates the writer's record of which indexes are in use, that is, answer queries, from a newly
+   * read state of the view. If the function of such an index throws, the processing of the envelope
+   * fails; see {@link IndexFailures}.
    */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());
@@ -390,10 +394,13 @@ public final class ViewWriter {
   }
 
   /**
-   * Performs one step of the backfill: computes and stores the index entries for the next page of
-   * existing rows. This method may run concurrently with the writer's transactions. If another run
-   * has stored a different set of indexes in the view's state, this method computes no entries. It
-   * only stores this run's set again, which restarts the backfill.
+   * Performs one portion of the backfill, if {@link #needsBackfill} is true: computes and stores
+   * the index entries for the next page of existing rows. This method may run concurrently with the
+   * writer's transactions.
+   *
+   * <p>If a backfill is needed, but another run has stored a different set of indexes in the view's
+   * state, this method computes no entries. It only stores this run's set again, which restarts the
+   * backfill.
    *
    * @return a stage with true if the caller should call this method again, or false if the backfill
    *     has finished or another run has changed the state of the indexes

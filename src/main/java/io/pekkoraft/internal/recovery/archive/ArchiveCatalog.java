@@ -29,8 +29,8 @@ import java.util.Optional;
  *     written
  * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck},
  *     which verifies that the archive belongs to this cluster; see {@link SegmentId}
- * @param end the number of this catalog's segment, the offset up to which writes are archived, and
- *     the latest trusted time
+ * @param end the number of this catalog's segment, the latest trusted time, and the offset (the
+ *     position in the order of all writes to the event store) up to which writes are archived
  * @param positions for each event group (a Raft group of the event store), the last batch of writes
  *     that is completely archived
  * @param bytes the total compressed size of all segments so far, including the segments that have

@@ -13,12 +13,13 @@ import java.util.stream.IntStream;
  * different base backups.
  *
  * @param end the position in the archive: a segment (an uploaded object with a range of writes), an
- *     offset and a time
+ *     offset (a position in the order of all writes to the event store), and a time
  * @param generation the {@link ArchiveGeneration} (a period in which one node, the archiver, writes
  *     the archive) that contains the segment of {@code end}. The segment number alone is ambiguous,
  *     because a deposed archiver may have written a different segment with the same number
  * @param format the format version of the data
- * @param positions for each group, the last batch of writes that the cut includes completely
+ * @param positions for each group, the last batch that the cut includes completely. A group commits
+ *     its writes in numbered batches
  */
 public record ArchiveCut(
     ArchivePosition end, ArchiveGeneration generation, int format, List<BatchPosition> positions) {

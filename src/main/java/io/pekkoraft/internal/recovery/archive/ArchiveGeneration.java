@@ -13,8 +13,9 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * after each upload. If the marker is absent, the next archiver is certain to find the upload. If
  * the marker exists, the old archiver stops and does not report the upload as restorable.
  *
- * <p>An archiver also starts a new generation once a day, and usually before a base backup, because
- * {@link ArchiveExpiry} deletes only whole generations.
+ * <p>An archiver also starts a new generation once a day, which limits the number of objects in a
+ * folder. It usually starts one before a base backup (a full backup) too, because {@link
+ * ArchiveExpiry} deletes only whole generations.
  *
  * @param number the number of the generation. The generations at an archive location are numbered
  *     consecutively from 1

@@ -53,9 +53,9 @@ import org.slf4j.LoggerFactory;
  *       groups that run the application's own state machines.
  * </ul>
  *
- * <p>Every node with an archive runs these jobs, but only the node that leads the first Raft group
- * of the event store, called <em>the archiver</em>, uploads data. The application's writes never
- * wait for the jobs.
+ * Every node on which the archive is enabled runs these jobs, but only the node that leads the
+ * first Raft group of the event store, called <em>the archiver</em>, uploads data. The
+ * application's writes never wait for the jobs.
  *
  * <p>This class also serves the operator's archive commands, and uploads the last writes during a
  * coordinated shutdown. It is thread-safe, and its methods do not block.
@@ -460,8 +460,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * Returns true if the archiver's last round failed and the archive has not advanced for longer
-   * than a leader election could explain.
+   * Returns true if the last round of this node's {@link Archiver} failed, and this node has not
+   * seen the archive advance for more than 30 seconds. The delay keeps a leader election from
+   * counting as a failure.
    */
   public boolean isFailing() {
     return segments.failure().isPresent()
@@ -547,10 +548,7 @@ public final class ArchiveNode {
             RaftDispatchers.clients(system));
   }
 
-  /**
-   * Returns the time ranges that can be restored from the archive. This method reads only catalogs,
-   * and none of the application's data.
-   */
+  /** Reads the archive, and returns the time ranges that can be restored from it. */
   public CompletionStage<List<RestorableRange>> ranges() {
     return CompletableFuture.supplyAsync(() -> archive.planner().ranges(), threads);
   }

@@ -6,7 +6,8 @@ package io.pekkoraft.internal.recovery.archive;
  * segments and time advance while the application writes nothing, whereas the offset does not.
  *
  * @param segment the number of the segment (the uploaded object) that contains the position
- * @param offset the writes with offsets up to and including this value precede the position
+ * @param offset an offset in the order of all writes to the event store. The writes with offsets up
+ *     to and including this value precede the position
  * @param millis the time of the position in milliseconds since 1970, or 0 if the time is unknown
  */
 record ArchivePosition(long segment, long offset, long millis) {

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Periodically reads the whole archive (the continuous backup), so that bit rot is found before a
- * restore needs the affected object. No other check finds a bit that flips long after the upload:
- * the {@link MissingObjectCheck} looks only at names and sizes, and a restore drill (a test
- * restore) reads only the newest base backup (full backup).
+ * restore needs the affected object. The other periodic checks are not enough: the {@link
+ * MissingObjectCheck} reads a segment only if its size is suspicious, and a restore drill (a test
+ * restore) does not read the older base backups (full backups).
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments (the subsequent writes) up to the next backup, in

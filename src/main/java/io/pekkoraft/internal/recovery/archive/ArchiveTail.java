@@ -18,21 +18,22 @@ import java.util.function.Predicate;
  * over from the cluster.
  *
  * <p>A {@link RestorePlanner} selects one {@link BackupChain}, that is, a base backup (a full
- * backup) and the unbroken sequence of segments after it. A standby outlives such a chain: its base
- * backup expires after about two weeks, and a segment may be lost after the standby has applied it.
- * To advance, this class therefore checks only that the next segment continues the state that the
- * reader has reached, which is described by an {@link ArchiveCut}. The check compares the running
- * hash that each event group (Raft group of the event store) maintains over its batches of writes.
+ * backup) and the unbroken sequence of segments after it. A standby can outlive such a chain: the
+ * chain's base backup eventually expires, and a segment may be lost after the standby has applied
+ * it. To advance, this class therefore checks only that the next segment continues the state that
+ * the reader has reached, which is described by an {@link ArchiveCut}. The check compares the
+ * running hash that each event group (Raft group of the event store) maintains over its batches of
+ * writes.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
  * thread-safe.
  */
 public final class ArchiveTail implements RestoreSource {
   /**
-   * The maximum number of quick checks between two full searches of the archive. A quick check asks
-   * only whether the object with the next segment number exists, whereas a full search is a {@link
-   * NewestSegment#search}. Only a full search finds the segments that follow a lost segment, or
-   * detects that the location has been emptied.
+   * The maximum number of quick checks between two full searches of the archive. A quick check
+   * looks by name for the next segment and for the next {@link ArchiveGeneration}, whereas a full
+   * search is a {@link NewestSegment#search}. Only a full search finds the segments that follow a
+   * lost segment, or detects that the location has been emptied.
    */
   private static final int LOOKS_PER_SEARCH = 30;
 

@@ -65,9 +65,10 @@ interface ArchivedCluster {
   }
 
   /**
-   * Returns a watermark for all groups: an offset up to which all writes are committed, and at or
-   * below which no further write will be committed. The watermark is at least {@code atLeast}, and
-   * covers every write that was committed before the call.
+   * Returns a watermark for all groups: an offset (a position in the order of all writes to the
+   * event store) up to which all writes are committed, and at or below which no further write will
+   * be committed. The watermark is at least {@code atLeast}, and covers every write that was
+   * committed before the call.
    */
   CompletableFuture<Long> watermark(long atLeast);
 
@@ -106,8 +107,8 @@ interface ArchivedCluster {
 
   /**
    * Returns true if this node runs plain groups, which are Raft groups whose peers the application
-   * spawns itself. Archive segments do not contain the commands of these groups, so a base backup
-   * is needed every day.
+   * spawns itself. The archive contains the data of these groups only in its base backups (full
+   * backups), so a base backup is then taken every day.
    */
   boolean hasPlainGroups();
 

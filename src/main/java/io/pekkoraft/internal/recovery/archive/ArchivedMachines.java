@@ -40,8 +40,8 @@ record ArchivedMachines(Archive archive) {
   static final String SEGMENT = "segment.json";
 
   /**
-   * Returns the number of the newest set in an archive generation that has a manifest, or 0 if
-   * there is no such set. The set may be unfinished.
+   * Returns the number of the newest set in an archive generation whose manifest (the file that
+   * describes a backup) exists, or 0 if there is no such set. The set may be unfinished.
    */
   long lastBegun(ArchiveGeneration generation) {
     return NewestSegment.lastExisting(

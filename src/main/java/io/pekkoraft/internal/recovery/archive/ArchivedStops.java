@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
  *   stops/N            stop N (a {@link CloseAttempt}) has started
  *   stops/N.final      the {@link FinalSegment} of stop N
  *   stops/N.resumed    the cluster accepts writes again, so the final segment is invalid
- *   stops/N.overridden a setting has opened the cluster, even if a standby was promoted
+ *   stops/N.overridden a closed node has reopened because of archive.final-segment = off
  *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
  *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
  *   stops/ID.shared    a second command relies on promotion ID, so the first must not revoke it
@@ -38,11 +38,10 @@ import java.util.stream.LongStream;
  * and then checks for the other side's object, as in Dekker's algorithm. At least one side sees the
  * other and aborts. The checks of the two sides are in {@link #promote} and {@link #hasEnded}.
  *
- * <p>Two standbys may also be promoted at the same moment. Neither has the other's name, so they
- * use the first half of Lamport's fast mutual exclusion algorithm: write {@code stops/candidate},
- * check that {@code promoted} does not exist, create {@code promoted}, and read {@code
- * stops/candidate} again. At most one standby finds its own ID in both objects. It is possible that
- * neither does.
+ * <p>Two standbys may also be promoted at the same moment. They decide that race with the first
+ * half of Lamport's fast mutual exclusion algorithm: write {@code stops/candidate}, check that
+ * {@code promoted} does not exist, create {@code promoted}, and read {@code stops/candidate} again.
+ * At most one standby finds its own ID in both objects. It is possible that neither does.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.
  */
@@ -67,9 +66,10 @@ public record ArchivedStops(Archive archive) {
   public record Claim(String promotion, boolean isOwn) {}
 
   /**
-   * The facts on which a standby based its decision to take over from the former cluster. {@link
-   * ArchivedStops#standingOf} later compares these facts with the archive to determine whether the
-   * decision is still valid.
+   * A standby's decision to take over from the former cluster, with the facts on which the decision
+   * was based. A forced takeover can exist even though its promotion is not recorded in the
+   * archive. {@link ArchivedStops#standingOf} later compares these facts with the archive to
+   * determine whether the decision is still valid.
    *
    * @param promotion the ID of the promotion, even if the promotion could not be written to the
    *     archive
@@ -140,7 +140,8 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Records a promotion without requiring a final segment. Each node of the former cluster starts
-   * to reject writes as soon as it finds the promotion in the archive.
+   * to reject writes as soon as it finds the promotion in the archive, unless the node runs with
+   * {@code archive.final-segment = off}.
    */
   public void promoteByForce(String standby) {
     createPromotion(newPromotionId(standby));
@@ -334,9 +335,9 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Marks a stop as {@linkplain #resume resumed}, and also records that a node has opened without
-   * checking for a promotion. A node does that if it starts with {@code archive.final-segment =
-   * off}.
+   * Marks a stop as {@linkplain #resume resumed}, and also records that a closed node has reopened
+   * without checking for a promotion. A closed node reopens in this way if it starts with {@code
+   * archive.final-segment = off}.
    */
   void override(long stop) {
     mark(FOLDER + stop + OVERRIDDEN);

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * recovery. Each node has one instance of this class, which runs a <em>round</em> once per {@code
  * archive.interval}. The node that leads the first event group (Raft group of the event store) is
  * <em>the archiver</em>, and uploads a segment with the new writes in each round. The other nodes
- * only check that they can read the catalog of that segment.
+ * upload nothing. They read the catalog of that segment, and then confirm the segment (step 5
+ * below).
  *
  * <p>The comments in this class use the following terms:
  *
@@ -33,17 +34,18 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <em>segment</em> is one uploaded object with batches of writes.
  *   <li>The <em>catalog</em> ({@link ArchiveCatalog}) at the start of each segment is the table of
  *       contents of the whole archive. Its <em>inventory</em> ({@link ArchiveInventory}) lists the
- *       base backups and the gaps. A base backup and the segments that continue it form a {@link
- *       BackupChain}.
+ *       base backups (full backups) and the gaps (places where writes are missing). A base backup
+ *       and the segments that continue it form a {@link BackupChain}.
  *   <li>An <em>archive generation</em> ({@link ArchiveGeneration}) is a period in which one node
- *       writes to its own folder. Like a term in Raft, a newer generation fences off a deposed
+ *       writes to its own folder. The node starts the generation by creating a <em>marker
+ *       object</em> in the archive. Like a term in Raft, a newer generation fences off a deposed
  *       archiver.
  *   <li>The <em>backlog</em> consists of the batches that a node keeps until they are archived.
  *   <li>A <em>refusal</em> is an error which indicates that the cluster must not write to the
  *       configured location, for example because the location belongs to another cluster.
  * </ul>
  *
- * <p>A successful upload does not prove that a restore will find the writes. The object may be
+ * A successful upload does not prove that a restore will find the writes. The object may be
  * corrupt, or another node may have become the archiver and continued from the previous segment. A
  * round on the archiver therefore has five steps:
  *
@@ -57,11 +59,11 @@ import org.jspecify.annotations.Nullable;
  *       restorable, and delete its batches from this node's backlog.
  * </ol>
  *
- * <p>For example, segment 41 ends with batch 900, and the group has since committed 30 more
- * batches. At 12:00:05, the archiver uploads batches 901 to 930 as segment 42 and confirms it. Its
- * status now shows that 12:00:05 is restorable. The other nodes confirm segment 42 in their next
- * round. If the archiver crashes during the upload instead, the other nodes still have the 30
- * batches, and the next leader uploads them.
+ * For example, segment 41 ends with batch 900, and the group has since committed 30 more batches.
+ * At 12:00:05, the archiver uploads batches 901 to 930 as segment 42 and confirms it. Its status
+ * now shows that 12:00:05 is restorable. The other nodes confirm segment 42 in their next round. If
+ * the archiver crashes during the upload instead, the other nodes still have the 30 batches, and
+ * the next leader uploads them.
  *
  * <p>A round passes through the {@link State}s, in each of which it waits for one response from the
  * cluster. Other threads read the immutable {@link ArchiverStatus}, and their requests are executed
@@ -539,8 +541,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Downloads the new segment, and checks that it continues the previous segment in the same way as
-   * a restore would.
+   * Downloads the new segment, and checks it as a restore would: the segment must continue the
+   * previous segment, unless the archive is new or has a gap at this place.
    */
   private void readBack(ArchiveCatalog written, ArchiveCatalog before) {
     var object = written.segmentId().object();
@@ -728,9 +730,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Starts a round as soon as possible. In that round, the ownership check skips the period in
-   * which it normally watches for another active archiver. This method is used when a node that is
-   * shutting down needs a last upload.
+   * Starts a round as soon as possible, for example because a node that is shutting down needs a
+   * last upload. Before a node starts an archive generation, the ownership check may watch for a
+   * while whether another cluster is uploading. Until the next segment is confirmed, the check
+   * skips that wait, unless it has already seen a new segment appear.
    */
   void hurry() {
     mailbox.execute(

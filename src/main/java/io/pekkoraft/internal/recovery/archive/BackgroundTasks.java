@@ -38,7 +38,7 @@ final class BackgroundTasks implements BackgroundJob {
     /**
      * Returns a job that performs the work that is due, or empty if no work is due. The job's steps
      * may throw. If the result is empty, this method must not have requested any change to the
-     * catalog.
+     * catalog, because the next task then starts without waiting for the change to be recorded.
      */
     Optional<BackgroundJob> begin(ArchiveCatalog catalog);
   }

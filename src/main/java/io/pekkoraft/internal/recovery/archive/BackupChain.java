@@ -13,8 +13,8 @@ import java.util.Optional;
  * restored.
  *
  * @param first the earliest position that can be restored; see {@link BaseBackup#first}
- * @param last the position before the next gap, or the end of the archive if no gap follows. It is
- *     never before {@code first}
+ * @param last the position before the next gap (a place where writes are missing), or the end of
+ *     the archive if no gap follows. It is never before {@code first}
  */
 record BackupChain(BaseBackup base, ArchivePosition first, ArchivePosition last) {
 

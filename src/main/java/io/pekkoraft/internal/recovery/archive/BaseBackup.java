@@ -13,12 +13,13 @@ import java.util.Optional;
  * upload finishes after segment 160, so segment 161 is the first segment whose catalog lists the
  * backup. Then {@code startSegment} is 42, and {@code first} is the end of segment 161.
  *
- * @param generation the archive generation in whose folder the backup is stored
+ * @param generation the {@link ArchiveGeneration} in whose folder the backup is stored
  * @param attempt the number of the backup within that folder
  * @param startSegment the number of the first segment that may contain writes which are not in the
  *     backup
  * @param bytesBefore the value of {@link ArchiveCatalog#bytes} before {@code startSegment}
- * @param offset an upper bound for the offsets of the writes in the backup
+ * @param offset an upper bound for the offsets of the writes in the backup. An offset is a position
+ *     in the order of all writes to the event store
  * @param first the earliest position whose time can be restored from this backup. Empty until a
  *     segment whose catalog lists the backup has reached {@code offset}
  * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} at {@code first}, from

@@ -23,10 +23,13 @@ import java.util.function.Function;
  * segments per day trigger the next backup after 2.5 days. With 0.1 GB per day, the next backup
  * follows after the default interval of 7 days.
  *
- * <p>A gap in the segments, a damaged object, a failed restore drill (test restore), or an
- * operator's request triggers a backup immediately. If the application spawns Raft groups of its
- * own (plain groups), a backup is due daily, because segments do not cover those groups. This class
- * is not thread-safe.
+ * <p>A gap (a place at which writes are missing from the segments), a damaged object, a failed
+ * restore drill (test restore), or an operator's request triggers a backup immediately. If the
+ * application spawns Raft groups of its own (plain groups), a backup is due daily, because segments
+ * do not cover those groups.
+ *
+ * <p>The task decides on the basis of the {@link ArchiveCatalog}, the archive's table of contents,
+ * which the {@link Archiver} uploads with each segment. This class is not thread-safe.
  */
 final class BaseBackupTask implements BackgroundTasks.Task {
   /**
@@ -91,7 +94,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
           : Optional.empty();
     }
     // Start a new archive generation unless the current generation is young. Expiry deletes only
-    // whole generations, so a base backup should be near the start of a generation.
+    // whole generations, so a base backup should be near the start of a generation. Also start one
+    // if a backup was requested during the current generation, because only a backup in a later
+    // generation satisfies that request.
     var first = archive.catalogIfIntact(catalog.generation().segment(1));
     var age = first.map(it -> catalog.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
     var needsGeneration =
@@ -132,8 +137,8 @@ final class BaseBackupTask implements BackgroundTasks.Task {
       if (!round.isDone()) {
         return Next.when(round);
       } else if (work.isEmpty()) {
-        // If no new generation has started, finish without doing the work. The archiver reports the
-        // failure of its round, and the next run of the background tasks tries again.
+        // If no new generation has started, finish without doing the work. The archiver reports its
+        // own failure, and the next run of the background tasks tries again.
         work = archiver.catalogIfWriting().filter(it -> !it.generation().equals(former)).map(begin);
       }
       return work.map(BackgroundJob::step).orElse(Next.END);
@@ -147,9 +152,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   /**
    * Returns true if a new base backup is due. No backup is due if the newest usable base backup is
-   * newer than the last gap, the last lost object and the last request for a backup, and is not
-   * outdated. The loss of any object counts, because a location that has lost one object may have
-   * lost more.
+   * newer than the last gap, the last lost object and the last request for a backup, and if the
+   * rules for size and age in the class comment do not call for a new backup. The loss of any
+   * object counts, because a storage location that has lost one object may have lost more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =

@@ -33,7 +33,7 @@ final class BaseUpload implements BackgroundJob {
 
     /**
      * Waiting for the {@link #offset}, which is an upper bound for the offsets of the writes in the
-     * cut.
+     * cut. A write's offset is its position in the order of all writes to the event store.
      */
     READING_WATERMARK,
 
@@ -173,8 +173,9 @@ final class BaseUpload implements BackgroundJob {
   private Next addToCatalog() {
     var info = new BackupDirectory(archive.store(), folder()).info();
     if (!archive.has(before.generation())) {
-      // Abort, because the mount may have disappeared, in which case the files were written to the
-      // local disk under the mount point.
+      // Abort, because the object that marks the start of the archive generation is gone. The
+      // archive's file system may have been unmounted, in which case the backup's files were
+      // written to the local disk under the mount point.
       throw new CancellationException("The archive has vanished during a base backup.");
     }
     var base =

@@ -73,7 +73,7 @@ interface ClosingNodes {
   /**
    * Archives all writes, and the effects of all state machine commands, that were committed before
    * the call. The result is empty if none of the given nodes is the archiver (the node that uploads
-   * to the archive).
+   * to the archive), or if the archiver has not yet learned of a newly created machine group.
    */
   CompletableFuture<Optional<Archived>> archiveAll(List<Report> nodes);
 

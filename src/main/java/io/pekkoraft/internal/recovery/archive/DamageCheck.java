@@ -146,8 +146,9 @@ final class DamageCheck {
 
   /**
    * Checks a segment by running the caller's {@code read}, which may also detect that the segment
-   * does not continue the previous segment. If the check fails, this method records a gap in the
-   * catalog, which is a place that no restore can cross. Returns true if the segment is intact.
+   * does not continue the previous segment. If the check fails, this method records in the catalog
+   * that the archive has a gap (a place that no restore can cross). Returns true if the segment is
+   * intact.
    */
   boolean checkSegment(ArchiveCatalog catalog, long segment, Runnable read) {
     return check(

@@ -22,28 +22,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node closed for writes, even across restarts, for as long as a standby may rely on that.
- * This class controls the node's in-memory {@link WriteGate}, which rejects writes while it is
- * closed.
+ * Keeps a node closed for writes, even across restarts, for as long as a standby may take over from
+ * the cluster. This class controls the node's in-memory {@link WriteGate}, which rejects writes
+ * while it is closed.
  *
  * <p>A standby is a copy of the data that follows the archive (the continuous backup), and a
  * <em>promotion</em> turns the standby into a new cluster. Before a planned promotion, {@code ctl
- * close} performs a <em>stop</em>: it closes the nodes and declares a <em>final segment</em>, up to
- * which the archive contains every acknowledged write.
+ * close} performs a <em>stop</em>: it closes the nodes and declares a <em>final segment</em>. A
+ * segment is one upload to the archive, and the segments up to the final one contain every
+ * acknowledged write.
  *
  * <p>For example, suppose that {@code ctl close} declares segment 42 final, and the nodes then
  * restart while the archive is unreachable. If they accepted writes again, a promotion would still
  * find that declaration and would lose those writes. Each node therefore records its {@link State}
  * on its disk in a {@link Mark}. Only the {@link Event}s in the table {@link #TRANSITIONS} change
- * the state, and a restart is not such an event. An open node never waits for the archive. It only
- * checks every 30 seconds whether a standby has been promoted by force.
+ * the state, and a restart is not such an event. An open node accepts writes even if the archive is
+ * unreachable. It only checks every 30 seconds whether a standby has been promoted by force, that
+ * is, without a final segment.
  *
  * <p>Two rules make this safe, regardless of the order in which other nodes and commands write to
  * the archive:
  *
  * <ol>
  *   <li>{@link #closeFor} returns only when the gate is closed and the mark is durable. A final
- *       segment is declared only after a majority of each Raft group has responded to that request.
+ *       segment is declared only after that call has returned on nodes that hold a majority of the
+ *       peers of each group that the gate protects.
  *   <li>A stop and a promotion each keep the node closed independently, until the archive contains
  *       an object that ends the stop or revokes the promotion. A missing object never opens the
  *       node, because every object is missing from an unmounted location. {@link
@@ -51,7 +54,7 @@ import org.slf4j.LoggerFactory;
  *       ctl open} and a promotion.
  * </ol>
  *
- * <p>The only exception is the setting {@code archive.final-segment = off}, with which an operator
+ * The only exception is the setting {@code archive.final-segment = off}, with which an operator
  * opens a node whose archive is lost.
  *
  * <p>This class is not thread-safe. It is owned by a background job of the {@link OrderlyStop}.
@@ -174,7 +177,7 @@ public final class DurableWriteGate {
 
   /**
    * The reason why the last check could not read the archive or write the mark, or empty if the
-   * check succeeded.
+   * check succeeded. If no archive is configured, the field says so.
    */
   private Optional<String> problem;
 

@@ -10,14 +10,14 @@ import java.util.stream.Stream;
 /**
  * The consecutive batches of one event group in an {@link ArchiveSegment}.
  *
- * <p>An event group stores a share of the event store's entities, and commits its writes in
- * numbered batches. Each write in a batch ends with a write marker, which records the write's
- * offsets and time. A running hash over all of a group's batches lets a reader check that two lists
- * of batches belong to the same history.
+ * <p>An event group is a Raft group that stores a share of the event store's entities, and commits
+ * its writes in numbered batches. Each write in a batch ends with a write marker, which records the
+ * write's time and its offsets (its positions in the order of all writes to the event store). A
+ * running hash over all of a group's batches lets a reader check that two lists of batches belong
+ * to the same history.
  *
- * @param start the position before the first batch. For example, if this is batch 900, the list
- *     starts with batch 901. The running hash after each batch can be computed from the hash in
- *     this position
+ * @param start the position before the first batch, which includes the running hash up to that
+ *     point. For example, if this is batch 900, the list starts with batch 901
  */
 record GroupBatches(BatchPosition start, List<Mutations> batches) {
   Stream<WriteMarker> writeMarkers() {
@@ -42,8 +42,9 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
   }
 
   /**
-   * Returns the writes up to {@code offset} from the first batch that {@link #wholeThrough} leaves
-   * out. The result is empty if there is no such batch, or if the batch has no such writes.
+   * Takes the first batch that {@link #wholeThrough} leaves out, and returns that batch's writes up
+   * to {@code offset}. The result is empty if there is no such batch, or if the batch has no such
+   * writes.
    */
   Optional<Mutations> partThrough(long offset) {
     return batches.stream()

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A node's durable record of the last segment that the node has read from the backup archive,
- * together with the node's name and data directory path at that time. The record is stored in the
- * file {@code archive-mark} in the data directory.
+ * A node's durable record of the last segment (an uploaded object with a range of writes) that the
+ * node has read from the backup archive, together with the node's name and data directory path at
+ * that time. The record is stored in the file {@code archive-mark} in the data directory.
  *
  * <p>The {@link OwnershipCheck}, which verifies that an archive belongs to this cluster, uses the
  * record to answer two questions that the archive's contents cannot answer:
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  *       record and {@code staging-0} reads it, the directory is probably a clone.
  * </ul>
  *
- * <p>This class is thread-safe.
+ * This class is thread-safe.
  */
 final class LastSeenSegment {
   /** The archive location that is currently configured. */
@@ -52,11 +52,11 @@ final class LastSeenSegment {
   }
 
   /**
-   * Identifies the node and the path at which a data directory is in use.
+   * Identifies the node and the path at which a data directory is in use. Two identities are the
+   * same if their paths are equal and they have at least one name in common.
    *
    * @param names the configured name of the node or, if no name is configured, its address and its
-   *     host name. One matching name is enough for two identities to be the same, because a
-   *     rescheduled pod or container keeps only its address or only its host name
+   *     host name. One of these two may change when a pod or container is rescheduled
    * @param path the real path of the data directory, with symbolic links resolved
    */
   record Identity(List<String> names, String path) {

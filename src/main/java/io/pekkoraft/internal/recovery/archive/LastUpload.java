@@ -59,8 +59,9 @@ final class LastUpload implements BackgroundJob {
       result.complete(false);
       return Next.END;
     }
-    // If another node uploads the segments, also read the newest catalog from the archive, because
-    // that node may have stopped before it reported its last segment to this node.
+    // If another node is the one that uploads to the archive, also read the newest catalog (the
+    // archive's table of contents) from the archive. That node may have stopped before it reported
+    // its last upload to this node.
     if (hasAllWrites(archiver.status().confirmed())
         || !cluster.isArchiver() && hasAllWrites(newestStoredCatalog())) {
       result.complete(true);
@@ -86,8 +87,8 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Reads the catalog of the newest intact segment from the archive. Returns empty if there is no
-   * such segment, or if the archive cannot be read.
+   * Reads the catalog that is stored with the archive's newest intact segment (an uploaded object
+   * with writes). Returns empty if there is no such segment, or if the archive cannot be read.
    */
   private Optional<ArchiveCatalog> newestStoredCatalog() {
     try {

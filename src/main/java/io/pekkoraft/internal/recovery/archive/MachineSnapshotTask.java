@@ -25,29 +25,30 @@ import java.util.function.Predicate;
 
 /**
  * A job that uploads snapshots of the machine groups (the groups of {@code ClusterRaft}) to the
- * backup archive, whose segments contain only the writes of the event store. The snapshots are
- * uploaded in <em>sets</em>; see {@link ArchivedMachines}. The job does its work only on the
- * archiver, the node that currently writes the archive. It is separate from the {@link
- * BackgroundTasks}, because their base backup may take hours.
+ * backup archive, because the archive's frequent uploads contain only the writes of the event
+ * store. The snapshots are uploaded in <em>sets</em>; see {@link ArchivedMachines}. The job does
+ * its work only on the archiver, the node that currently writes the archive. It is separate from
+ * the {@link BackgroundTasks}, so that it need not wait for their full backup, which may take
+ * hours.
  *
  * <p>The job uploads a set when a machine group has changed, at most once per {@code
  * archive.machine-interval}. It does not wait for that interval when a new {@link
- * ArchiveGeneration} starts, or when a group is created or deleted. A failed upload is retried in
- * the next run of the job. Runs are reported as failed for as long as the newest set is missing a
- * group's snapshot.
+ * ArchiveGeneration} starts, when a group is created or deleted, or when {@link #storeNow} is
+ * called. A failed upload is retried in the next run of the job. Runs are reported as failed for as
+ * long as the newest set is missing a group's snapshot.
  *
  * <p>A set contains snapshots only of the groups that have changed since their last upload. For
- * every other group, it refers to the earlier set that contains the snapshot. Otherwise, the
- * renewals of a single lock in one group would make the archiver upload an idle 300 MB state
- * machine of another group every 5 minutes.
+ * every other group, it refers to the earlier set that contains the snapshot. Otherwise, a small
+ * group that changes all the time would make the archiver upload the idle 300 MB state machine of
+ * another group every 5 minutes.
  *
- * <p>All later sets then depend on that one snapshot file. The job therefore verifies the snapshots
- * of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads a group's
- * snapshot again if the file is corrupt or missing.
+ * <p>Many later sets may thus depend on one old snapshot file. The job therefore verifies the
+ * snapshots of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads
+ * a group's snapshot again if the file is corrupt or missing.
  *
- * <p>Only these verifying runs upload an otherwise idle group because of its pending timers. A
- * restored timer waits for the remaining delay that is recorded in the snapshot, so it fires late
- * by the age of that snapshot.
+ * <p>A snapshot also records the remaining delay of each pending timer of the state machine. Only
+ * the verifying runs count a shorter remaining delay as a change of the group. After a restore, a
+ * timer waits for the recorded delay, so it fires late by the age of the snapshot.
  */
 final class MachineSnapshotTask implements BackgroundJob {
   private final ArchivedMachines archived;
@@ -294,7 +295,8 @@ final class MachineSnapshotTask implements BackgroundJob {
 
   /**
    * Requests a run which ensures that the newest snapshot set is intact, and includes all commands
-   * that were committed before this call. This method must be called between two steps of the job.
+   * that were committed before this call. This method must be called between two steps of the job;
+   * see {@link OffloadedJob}.
    *
    * @return the folder of the newest set; empty if no set was needed, because there is no machine
    *     group. The future fails if a group's snapshot is missing, or if this node is not the

@@ -67,11 +67,10 @@ record NewestSegment(
     if (listedIn(archive, last + 1).isEmpty()) {
       return marked;
     }
-    // There is a folder for an archive generation that has no marker, so search that folder too,
-    // because the marker may have been lost. Alternatively, the location may have been emptied, and
-    // a delayed upload of the earlier archive may have created the folder afterwards. If the
-    // folder's newest segment precedes the result of the first search in the order of SegmentId,
-    // use the first result.
+    // The generation after the last marker has a folder, which has two possible causes. The marker
+    // may have been lost, so search that folder too. Or the location was emptied, and a delayed
+    // upload that belongs to the deleted archive has created the folder afterward. For that case,
+    // keep the first result if it is newer in the order of SegmentId.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }
@@ -110,7 +109,9 @@ record NewestSegment(
 
   /**
    * Lists the folders of the archive generations with the given number, and returns the highest
-   * segment ordinal (the number of a segment within its generation) in each folder.
+   * segment ordinal (the number of a segment within its generation) in each folder. There is
+   * normally at most one such folder, but some servers let two nodes create the same marker, and
+   * each node then writes to its own folder.
    */
   private static Map<ArchiveGeneration, Long> listedIn(Archive archive, int number) {
     var listed = new LinkedHashMap<ArchiveGeneration, Long>();

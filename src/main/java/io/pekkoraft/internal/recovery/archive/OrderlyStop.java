@@ -44,14 +44,14 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>For {@code ctl close}, it starts a {@link StopAttempt}, which closes the cluster for writes
- *       so that a standby cluster can take over without losing data. {@code ctl open} reverses
- *       this.
- *   <li>During a coordinated shutdown, it starts a {@link ShutdownUpload}, which delays a shutdown
- *       of all nodes until the last upload has finished.
+ *       so that a standby (a copy of the data that follows the archive) can take over without
+ *       losing data. {@code ctl open} reverses this.
+ *   <li>During a coordinated shutdown, it starts a {@link ShutdownUpload}. If the whole cluster is
+ *       shutting down, that job keeps the nodes running until the last upload has finished.
  * </ul>
  *
- * <p>This class also sends the requests of these jobs to the nodes, and answers such requests on
- * this node. It is thread-safe.
+ * This class also sends the requests of these jobs to the nodes, and answers such requests on this
+ * node. It is thread-safe.
  */
 public final class OrderlyStop {
   public static final String FORCED_OPEN_WARNING =
@@ -238,10 +238,10 @@ public final class OrderlyStop {
 
   /**
    * Adds the tasks for the last upload to this node's coordinated shutdown. Does nothing on a node
-   * without a data directory.
+   * without a data directory. A node that is closed for writes does not wait for the upload.
    *
    * @param ready completes when the node has started. A node that has not started successfully does
-   *     not wait for the upload
+   *     not wait for the upload either
    */
   void joinShutdown(CompletableFuture<?> ready) {
     if (Placement.hasDataDir(system)) {

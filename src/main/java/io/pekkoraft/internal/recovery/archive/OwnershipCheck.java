@@ -96,7 +96,8 @@ final class OwnershipCheck {
    * @param lastSeenCatalog the catalog (the archive's table of contents, which is part of each
    *     segment) of the newest segment that any node has seen, if that segment is intact
    * @param found the newer of the catalog in {@code end} and {@code lastSeenCatalog}
-   * @param positions the last batch of each event group
+   * @param positions the last batch of each event group. An event group commits its writes in
+   *     numbered batches, and keeps a running hash over them
    * @param foreignHistory the objection if the last writes in the archive cannot be shown to be
    *     part of this cluster's history (case 3 in the class comment)
    */
@@ -179,8 +180,9 @@ final class OwnershipCheck {
    * object.
    *
    * @param isOverridden whether an operator has just run {@code ctl claim-archive}
-   * @param isUrgent whether a node is stopping, and cannot wait to see whether another cluster is
-   *     writing
+   * @param isUrgent whether an upload is needed immediately, for example because a node is
+   *     stopping. This node then does not wait to see whether another cluster is writing, unless it
+   *     has already seen an unknown archiver add a segment
    * @return the new archive generation, or empty if the node should retry in the archiver's next
    *     round
    * @throws BackupException with the reason {@code REFUSED} if a check fails and an operator must
@@ -367,7 +369,8 @@ final class OwnershipCheck {
   /**
    * Returns true if no other cluster appears to be writing to the archive (case 5 in the class
    * comment). Returns false while this node is still watching for new segments, and throws if new
-   * segments keep appearing.
+   * segments keep appearing. If {@code isUrgent} is true and no new segment has appeared so far,
+   * the method returns true without further waiting.
    *
    * <p>A clone of an idle cluster that has the same node names and paths passes all other checks.
    * It can only be detected by the fact that the original cluster is still uploading segments.
@@ -390,7 +393,8 @@ final class OwnershipCheck {
     if (nanoTime.getAsLong() - watchedSinceNanos >= quietTime.toNanos()) {
       return true;
     } else if (advances > 1) {
-      // A single new segment is tolerated, because a deposed archiver may still finish its round.
+      // Refuse only from the second new segment on. An archiver of this cluster that has just been
+      // replaced may still finish one upload.
       throw archive.refused("is being written by another cluster with the same disks." + ADVICE);
     }
     return isUrgent && advances == 0;

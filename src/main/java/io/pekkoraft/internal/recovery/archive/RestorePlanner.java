@@ -21,13 +21,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans a restore from the backup archive. For a given time or offset, it chooses the base backup
- * (a full backup) and the last write to restore, and returns a {@link RollForward} that reads the
- * backup and the following segments. If the restore is impossible, the error explains why, and what
- * can be restored instead. The planner needs only the archive, not a running cluster.
+ * Plans a restore from the backup archive. For a given time or offset (a position in the order of
+ * all writes to the event store), it chooses the base backup (a full backup) and the last write to
+ * restore, and returns a {@link RollForward} that reads the backup and the following segments. If
+ * the restore is impossible, the error explains why, and what can be restored instead. The planner
+ * needs only the archive, not a running cluster.
  *
  * <p>A segment is a numbered object with a range of writes. Each segment starts with an {@link
- * ArchiveCatalog}, the archive's table of contents as of that segment.
+ * ArchiveCatalog}, the archive's table of contents as of that segment. Old objects <em>expire</em>,
+ * which means that {@link ArchiveExpiry} deletes them after the retention period.
  *
  * <p>For example, to restore to 14:05:00, the planner finds the {@link TrustedTimeRange} that
  * contains this time, and the newest {@link BackupChain} that covers it. A binary search over one
@@ -354,8 +356,8 @@ public final class RestorePlanner {
 
   /**
    * Returns the newest backup chain that satisfies {@code suits}. A chain is chosen only as a last
-   * resort if its base backup has failed a restore drill (a test restore), or has been removed by
-   * an operator.
+   * resort if its base backup has failed a restore drill (a test restore), or if that backup's
+   * checksum file is missing.
    */
   Optional<BackupChain> newestOf(Predicate<BackupChain> suits) {
     var suitable = new ArrayList<>(catalog().chains().stream().filter(suits).toList());

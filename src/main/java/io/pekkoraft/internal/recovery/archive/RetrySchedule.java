@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * remembers why the last run failed.
  *
  * <p>A run is due one interval after the previous run started. Each consecutive failure doubles
- * that delay, up to a limit. Only the first of a series of failures is logged. The exception is an
- * error with the reason {@code REFUSED}, which needs an operator's action and is logged whenever
- * the message changes.
+ * that delay, up to a limit. Normally, only the first of a series of failures is logged. However, a
+ * {@code BackupException} with the reason {@code REFUSED} needs an operator's action, and is logged
+ * whenever the message changes.
  *
  * <p>Threads other than the job's may call only {@link #failure} directly. They must call {@link
  * #hurry} through the job's mailbox (see {@link OffloadedJob}).

@@ -38,8 +38,9 @@ public final class RollForward {
   private final BackupDirectory base;
 
   /**
-   * The position at which the restore ends. If its offset falls within an atomic write, the whole
-   * write is included.
+   * The position at which the restore ends. The position has an offset, which is a place in the
+   * order of all writes to the event store. An atomic write of several events has one offset per
+   * event, and is restored completely if the position falls within it.
    */
   private final ArchivePosition end;
 

@@ -44,12 +44,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * The implementation of {@link ArchivedCluster} for a real node, through which the backup archive
  * accesses the cluster.
  *
+ * <p>Event groups are the Raft groups that store the event store's entities, and each group commits
+ * its writes in numbered batches. A replica's <em>backlog</em> consists of the batches that the
+ * replica retains until they have been archived. The <em>archiver</em> is the node that leads the
+ * first event group, and only this node uploads to the archive.
+ *
  * <p>This class implements both sides of the archive's requests between nodes. It asks the other
- * nodes for their {@link ArchiveReport}s, for the last batch of writes that each of their replicas
- * has applied, and for their backlogs, and it answers the same requests from them. A
- * <em>backlog</em> consists of the batches that a replica retains until they have been archived.
- * The <em>archiver</em> is the node that uploads to the archive, which is the leader of the first
- * event group. Event groups are the Raft groups that store the event store's entities.
+ * nodes for their {@link ArchiveReport}s, for the last batch that each of their replicas has
+ * applied, and for their backlogs, and it answers the same requests from them.
  *
  * <p>This class is thread-safe.
  */

@@ -58,8 +58,9 @@ public final class ScratchRestore {
   }
 
   /**
-   * Reads one entity as it was at {@code time}. The method restores the entity's event group from
-   * the base backup, and then applies only that entity's changes from the archive's segments.
+   * Reads one entity as it was at {@code time}. The method restores the entity's event group from a
+   * base backup (a full backup in the archive), and then applies only that entity's changes from
+   * the writes that were archived later.
    *
    * @param maxBytes the maximum size of the entity in memory
    */
@@ -112,9 +113,10 @@ public final class ScratchRestore {
    * checksums alone would not show that RocksDB can open the files, or that an entity still has all
    * of its events.
    *
-   * <p>After a failed drill has been stored, {@link ArchiveExpiry} keeps the base backups (full
-   * backups) that precede the tested backup. A failure that does not indicate a problem with the
-   * archive, such as a full disk or a timeout, is therefore thrown without being stored.
+   * <p>A stored failure makes the cluster distrust the tested base backup (a full backup): the
+   * cluster takes a new one, and {@link ArchiveExpiry} does not accept the tested backup as a
+   * replacement for older backups. A failure that does not indicate a problem with the archive,
+   * such as a full disk or a timeout, is therefore thrown without being stored.
    *
    * @return the time that was restored
    * @throws BackupException with the reason {@code DAMAGED} if the drill has failed

@@ -128,10 +128,10 @@ final class SegmentBuilder {
   }
 
   /**
-   * Returns true if the archive is known to contain all committed batches. A batch need not
-   * complete any write, for example if it contains only a part of a large write that was later
-   * abandoned. Even such a batch has to be archived, because the replicas remove a batch from their
-   * backlogs only after it has been archived.
+   * Returns true if the archive is known to contain all committed batches. The method compares
+   * batches rather than offsets, because a batch need not complete any write. For example, a batch
+   * may contain only a part of a large write that was later abandoned. Even such a batch has to be
+   * archived, because the replicas otherwise keep it in their backlogs.
    */
   boolean isIdle() {
     return cursors.stream()

@@ -23,14 +23,15 @@ import org.slf4j.LoggerFactory;
  * a snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
  * be missing the commands of those minutes.
  *
- * <p>Each stopping node runs the job. The job finishes immediately if another node keeps running,
- * as in a rolling restart, or if a group has already lost its majority. Otherwise, the first node
- * in an order that all nodes share asks the archiver (the node that writes the archive) to upload
- * everything, and then lets the other nodes continue their shutdown.
+ * <p>Each stopping node runs the job. The job finishes immediately if another node with replicas
+ * keeps running, as in a rolling restart, or if a group has already lost its majority. Otherwise,
+ * the first node in an order that all nodes share asks the archiver (the node that writes the
+ * archive) to upload everything, and then lets the other nodes continue their shutdown.
  *
  * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
  * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has
- * every acknowledged write). The nodes therefore do not need the archive in order to start again.
+ * every acknowledged write). After a restart, the nodes therefore accept writes even if the archive
+ * is unreachable.
  */
 final class ShutdownUpload implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownUpload.class);

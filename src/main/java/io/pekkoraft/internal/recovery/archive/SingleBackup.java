@@ -13,9 +13,10 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Presents a single backup as a backup archive with one base backup and no segments, so that the
- * same code can restore both backups and archives. The only point that can be restored is the
- * instant of the backup. This class is immutable.
+ * Presents a single backup as a backup archive, so that the same code can restore both backups and
+ * archives. An archive consists of base backups (full backups) and segments (the writes that follow
+ * them). This source has one base backup and no segments, so the only point that can be restored is
+ * the instant of the backup. This class is immutable.
  */
 public final class SingleBackup implements RestoreSource {
   private final BackupDirectory backup;
@@ -44,8 +45,9 @@ public final class SingleBackup implements RestoreSource {
   }
 
   /**
-   * Returns an id that is derived from the id of the backup. Two backups of the same cluster have
-   * different ids, because a restore that started from one backup cannot resume with the other.
+   * Returns an id that is derived from the id of the backup, not from the cluster. Two backups of
+   * the same cluster must give different results, because a restore that started from one backup
+   * cannot resume with the other.
    */
   @Override
   public long clusterId() {

@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The job behind {@code ctl close}. It closes a cluster for writes, and declares a {@link
- * FinalSegment} in the backup archive, so that a standby cluster can take over without losing an
+ * FinalSegment} in the backup archive, so that a standby can take over without losing an
  * acknowledged write. The archive receives the writes in uploads called segments, and the final
- * segment is the one up to which the archive contains every acknowledged write. A standby is a set
- * of nodes that continuously restore the archive.
+ * segment is the one up to which the archive contains every acknowledged write. A standby is a copy
+ * of the data that keeps applying the newest segments.
  *
  * <p>The fact that no new segments arrive in the archive does not prove that the archive is
  * complete, because a cluster that is cut off from its archive looks the same as a stopped cluster.
  * The nodes therefore first promise durably not to acknowledge any further writes ({@link
  * DurableWriteGate}), and only a segment that is started after that promise is declared final.
  *
- * <p>The nodes that respond must hold a majority of each group. {@link
- * io.pekkoraft.internal.core.group.WriteGate} explains why the remaining nodes cannot acknowledge
- * writes either.
+ * <p>The nodes that respond must hold a majority of the peers of each Raft group of the event store
+ * and of {@code ClusterRaft}. {@link io.pekkoraft.internal.core.group.WriteGate} explains why the
+ * remaining nodes cannot acknowledge writes either.
  */
 final class StopAttempt implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
@@ -161,8 +161,8 @@ final class StopAttempt implements BackgroundJob {
 
   /**
    * Checks again that the closed nodes hold a majority of each group, because replicas may have
-   * moved since the nodes were first queried. Once the nodes are closed, no replica can move to an
-   * open node.
+   * moved since the nodes were first queried. No replica can move to an open node afterward,
+   * because the peers on closed nodes send messages only to each other.
    */
   private State onClosed(List<Report> closed) {
     if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {

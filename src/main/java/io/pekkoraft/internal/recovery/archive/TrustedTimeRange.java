@@ -42,8 +42,9 @@ record TrustedTimeRange(ArchivePosition first, ArchivePosition last) {
 
   /**
    * Returns the part of this range between two times, inclusive, or empty if there is no such part.
-   * Only the times are narrowed. The segment numbers and offsets stay unchanged, and tell a restore
-   * where to search.
+   * Only the times are narrowed. The segment numbers and offsets of the two {@link
+   * ArchivePosition}s stay unchanged, and tell a restore in which part of the archive to search for
+   * a time.
    */
   Optional<TrustedTimeRange> between(long fromMillis, long toMillis) {
     var from = Math.max(fromMillis, first.millis());

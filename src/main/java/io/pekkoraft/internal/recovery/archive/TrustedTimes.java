@@ -33,7 +33,7 @@ import java.util.Optional;
  *   <li>{@link #after} adds the clock readings of each new segment: the timestamp of each write,
  *       and the start time of the archiver's round. The last range is called <em>open</em> as long
  *       as readings can extend it. The range is closed if the {@link ClusterClock} did not trust a
- *       reading, if the time has stepped back, or if no node was running for more than a minute.
+ *       reading, if the time has stepped back, or if all nodes were down for more than a minute.
  *   <li>{@link #trusted} resolves contradictions between the ranges. Contradictions arise because a
  *       process that starts with a wrong clock observes no jump, and therefore trusts that clock.
  * </ol>
@@ -85,9 +85,10 @@ record TrustedTimes(
    *     their new writes. With this segment, the archive contains all writes that were acknowledged
    *     by then. Empty if the segment is partial, which means that it leaves some of those writes
    *     to the next segment
-   * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, which ignores clock
-   *     jumps, after the archiver fetched the writes. No correct timestamp of these writes is later
-   *     than this time plus the clock skew
+   * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, read after the
+   *     archiver fetched the writes. The baseline time ignores a clock jump until the cluster has
+   *     accepted the jump. No correct timestamp of these writes is later than this time plus the
+   *     clock skew
    * @param observedSinceMillis the time since which at least one node has always been running, and
    *     would have noticed a clock jump
    * @param revoked the latest period that the clock first trusted and later found to be wrong
@@ -278,8 +279,9 @@ record TrustedTimes(
 
   /**
    * Returns the times that a restore accepts, which are the parts of the ranges that no other range
-   * contradicts. If two ranges overlap by more than the clock skew, the times in the overlap are
-   * ambiguous, and are removed from both ranges.
+   * contradicts. First, {@link #resolveStepBack} drops the ranges whose times are probably wrong.
+   * If two of the remaining ranges overlap by more than the clock skew, the times in the overlap
+   * are ambiguous, and are removed from both ranges.
    */
   List<TrustedTimeRange> trusted() {
     var accepted = new ArrayDeque<TrustedTimeRange>();
@@ -307,9 +309,9 @@ record TrustedTimes(
    * clock was wrong either before or after the step. The accepted ranges that end after the start
    * of {@code next} are called <em>contradicted</em>. If all contradicted ranges also start after
    * the start of {@code next}, then {@code next} replaces them once it has lasted longer than they
-   * did together. Otherwise, {@code next} is added alongside them once it has lasted 15 minutes.
-   * Without this second rule, a clock that was wrong for a month would leave the following month
-   * uncertain.
+   * did together. As long as {@code next} does not replace them, it is added alongside them once it
+   * has lasted 15 minutes. Without this second rule, the correct times that follow a month with a
+   * wrong clock would not be accepted for another month.
    *
    * <p>For example, a node runs for 10 minutes with tomorrow's date, and then restarts with the
    * correct date. For the first 10 minutes, the new range is not accepted. After that it is the

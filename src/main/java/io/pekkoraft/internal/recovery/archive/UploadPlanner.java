@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *       new, the catalog records a gap, which is a period that cannot be restored.
  * </ol>
  *
- * <p>This class is called only from the archiver's steps. The callbacks of the returned futures do
- * not modify any field.
+ * This class is not thread-safe, and only the archiver calls it. The callbacks of the returned
+ * futures do not modify any field.
  */
 final class UploadPlanner {
   private static final Logger LOG = LoggerFactory.getLogger(UploadPlanner.class);
@@ -165,9 +165,9 @@ final class UploadPlanner {
 
   /**
    * Builds an empty segment that skips to the current last batch of each group (case 3 in the class
-   * comment). The segment ends at the watermark, an offset up to which all writes are committed.
-   * The watermark is read after the groups' positions, so that it covers all writes up to these
-   * positions.
+   * comment). The segment ends at the watermark, which is an offset (a position in the order of all
+   * writes) up to which all writes are committed. The watermark is read after the groups' last
+   * batches have been determined, so that it covers all writes in these batches.
    */
   private CompletableFuture<Content> skipToPresent(ArchiveCatalog before, ClockReading began) {
     return cluster

@@ -1,9 +1,9 @@
 /**
  * Continuous archiving for point-in-time recovery, as in PostgreSQL or Litestream. One node, the
- * <em>archiver</em>, uploads a full <em>base backup</em> about once a week, and an <em>archive
- * segment</em> with the new writes every 5 seconds by default. A restore loads a base backup and
- * then applies the subsequent segments up to the chosen time. docs/internals/decisions/recovery.md
- * has a worked example and explains the design decisions.
+ * <em>archiver</em>, uploads full <em>base backups</em>, and <em>archive segments</em> with the new
+ * writes. By default, it uploads a base backup at least once a week, and a segment every 5 seconds.
+ * A restore loads a base backup and then applies the subsequent segments up to the chosen time.
+ * docs/internals/decisions/recovery.md has a worked example and explains the design decisions.
  *
  * <p>The event store consists of one or more Raft groups, called <em>event groups</em>. Each group
  * commits its writes in numbered <em>batches</em>, and each write has an <em>offset</em>, which is
@@ -22,14 +22,13 @@
  *       and {@code TrustedTimes}.
  *   <li>Base backups, verification and retention: {@code BackgroundTasks}.
  *   <li>Background jobs and communication between nodes: {@code ArchiveNode} and {@code
- *       RunningCluster}. This code also runs in the simulator, except for the snapshots of machine
- *       groups (the Raft groups that run the application's own state machines).
+ *       RunningCluster}.
  *   <li>How command-line tools restore data into a temporary directory in order to read it: {@code
  *       ScratchRestore}.
  * </ol>
  *
- * <p>The names of record components are part of the stored and transmitted formats. Where a
- * component has a different name in the code than in the format, a {@code JsonProperty} annotation
- * specifies the name in the format.
+ * The names of record components are part of the stored and transmitted formats. Where a component
+ * has a different name in the code than in the format, a {@code JsonProperty} annotation specifies
+ * the name in the format.
  */
 package io.pekkoraft.internal.recovery.archive;

@@ -162,8 +162,9 @@ public final class BackupDirectory {
 
   /**
    * Returns the names of all files that have a checksum, except the manifest. In the archive, this
-   * can include files that the manifest does not name, such as the file in which a set of snapshots
-   * records its position in the archive.
+   * can include files that the manifest does not name, such as {@code segment.json}, in which a
+   * backup that contains only snapshots records the number of the archive's newest segment (upload
+   * of new writes).
    */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
@@ -178,8 +179,8 @@ public final class BackupDirectory {
   }
 
   /**
-   * Deletes a backup, which may be unfinished, without listing its folder. The manifest is deleted
-   * last, so that an interrupted deletion can be repeated.
+   * Deletes a backup, which may be unfinished, without listing its folder. The manifest names the
+   * files to delete, and is deleted last so that an interrupted deletion can be repeated.
    *
    * @param further additional files to delete, which the manifest does not name
    */

@@ -43,15 +43,17 @@ import java.util.stream.Stream;
  * @param format the format version of the data
  * @param time the time at which the backup started, in ISO 8601. For a snapshot set, it is the time
  *     at which the last snapshot had been copied, so that no snapshot includes a later command
- * @param checkpoints one entry for each event group; empty if the cluster has no event store
+ * @param checkpoints one entry for each event group; empty if the backup does not contain the event
+ *     store
  * @param replicas the number of replicas of each event group and machine group; 0 if the node ran
  *     only plain groups, and in a snapshot set
  * @param cluster whether the event groups and machine groups ran on Pekko Cluster
  * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
  *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
  *     The list contains the groups from which no snapshot could be obtained, and also the groups in
- *     {@code unchangedMachineGroups}. A restore with version 0.3.0 ignores {@code
- *     unchangedMachineGroups}, and would otherwise regard those groups as deleted
+ *     {@code unchangedMachineGroups}. The latter are listed because version 0.3.0 of the library
+ *     ignores {@code unchangedMachineGroups} in a restore, and would otherwise regard those groups
+ *     as deleted
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
  *     of the same archive, each mapped to the folder of that backup
  * @param machinesAsOf present only for a snapshot set: the time at which work on the set started.
@@ -82,8 +84,8 @@ record BackupManifest(
    * backup.
    *
    * @param position the position of the group after the last of these batches
-   * @param lastScrub the time at which the scrub (the background verification) last compared the
-   *     copied replica with the other replicas
+   * @param lastScrub the start time of the last scrub (the background check for corrupt data) that
+   *     found all data of the copied replica correct
    * @param erasureMark the time of the oldest deletion whose bytes the copied replica had not yet
    *     physically removed from its files. A deletion at first only hides the data, so the
    *     checkpoint may still contain data that was deleted from this time on

@@ -160,9 +160,10 @@ final class BackupStream extends InputStream {
   }
 
   /**
-   * Restarts the backup after a failed read. A backup reads the files of each group from the
-   * replica of the group's leader, and that replica has probably crashed or is corrupt. In that
-   * case the group elects another leader, from which the next attempt reads.
+   * Restarts the backup after a failed read. A backup reads the checkpoint of each Raft group of
+   * the event store from the replica of the group's leader, so the likely cause is that this
+   * replica has crashed or is corrupt. In that case the group elects another leader, from which the
+   * next attempt reads.
    */
   private BackupFrame restart() {
     source.close();

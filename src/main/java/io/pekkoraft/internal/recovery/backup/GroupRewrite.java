@@ -150,10 +150,14 @@ public final class GroupRewrite {
   }
 
   /**
-   * Returns the highest offset (position in the order of all writes) that the backed-up cluster can
-   * have assigned by the time {@code nowMicros}. The bound depends on the time because offsets are
-   * derived from the clock, and that cluster may have kept writing after the backup. Unlike {@link
-   * StagedGroups#offsetBound}, the result is also correct before {@link #finish} has been called.
+   * Returns a bound for the offsets (positions in the order of all writes) that the backed-up
+   * cluster can have assigned by the time {@code nowMicros}. The bound depends on the time because
+   * offsets are derived from the clock, and that cluster may have kept writing after the backup.
+   * The result covers only the stored offsets and those that run ahead of the clock, so it can be
+   * below the offset that corresponds to {@code nowMicros} itself.
+   *
+   * <p>Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has
+   * been called.
    */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);

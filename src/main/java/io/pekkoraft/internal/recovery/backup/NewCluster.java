@@ -40,7 +40,7 @@ import java.util.UUID;
  * @param id the id of the placement table. A node whose table has a different id cannot run in the
  *     same cluster as the restored nodes
  * @param time the time from which the first terms and log indexes of plain groups and machine
- *     groups are derived
+ *     groups are derived, so that they exceed those of the former cluster; see {@code NewStart}
  * @param format the format version of the restored data
  * @param directories the data directories, ordered by their numbers in the placement table
  * @param groups all groups including the placement group, keyed by name
@@ -59,8 +59,9 @@ public record NewCluster(
   private static final int DEFAULT_CAPACITY = 100;
 
   /**
-   * The first format version that only releases with {@link #hasFinalSnapshots} can read. If the
-   * restored data has at least this version, no node of a standby ignores that flag.
+   * The lowest format version for which {@link #hasFinalSnapshots} may be set. Every release of the
+   * library that can read data of this version also knows that flag, so no node of a standby
+   * ignores it.
    */
   private static final int FORMAT_WITH_FINAL_SNAPSHOTS = 9;
 
@@ -137,7 +138,7 @@ public record NewCluster(
   }
 
   /**
-   * A founding member of a group in the new cluster.
+   * One of the peers with which a group of the new cluster is first started.
    *
    * @param directory the id of the data directory that stores the peer
    */
@@ -200,8 +201,9 @@ public record NewCluster(
   /**
    * Returns a copy of this description in which {@link #hasFinalSnapshots} is set, for a planned
    * promotion without data loss. After any other restore, the former cluster may have granted a
-   * lock after the snapshot was taken. A restored lock state machine then has to wait until the
-   * lock of such an unknown holder must have expired. With this flag, it does not have to wait.
+   * lock after the snapshot was taken. A restored lock state machine does not know the holder of
+   * such a lock, and has to wait until the lock has certainly expired. With this flag, it does not
+   * have to wait.
    *
    * <p>The flag is not set if the data has the format of release 0.3.0. Some nodes of such a
    * standby may still run that release and would ignore the flag, so the replicas of a group would

@@ -23,10 +23,11 @@ import java.util.function.Function;
  * Writes the Raft state of a restored data directory: the directory's id, the placement table
  * (which assigns replicas to data directories), and for each peer a log that starts with a
  * snapshot. A restore creates new Raft groups instead of continuing the old logs, so each peer is
- * written as a founding member of its group in the {@link NewCluster}.
+ * written as a founding member of its group in the {@link NewCluster}, that is, as one of the peers
+ * with which the group is first started.
  *
- * <p>The RocksDB databases of the event groups are not written here; {@link StagedGroups} restores
- * them.
+ * <p>The RocksDB databases of the event groups (the Raft groups that store the event store's
+ * entities) are not written here; {@link StagedGroups} restores them.
  */
 public final class RestoredPeers {
   private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));

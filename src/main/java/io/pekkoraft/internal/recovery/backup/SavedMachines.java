@@ -17,12 +17,12 @@ import java.util.function.BiPredicate;
  * Chooses the snapshot from which a restore bootstraps each machine group (a Raft group that runs
  * an application's state machine and that the library places on the cluster nodes).
  *
- * <p>The archive contains many backups with such snapshots, and a snapshot may be missing or
- * corrupt in any of them. The caller offers the backups to this class, newest first, until every
- * group has a snapshot. The first backup determines which groups existed. An older backup is used
- * only for a group whose snapshot is missing or corrupt in the newer backups. For example, if group
- * A had no leader when the newest backup was taken, A is restored from the previous backup, and the
- * other groups from the newest.
+ * <p>The archive (the continuous backup) contains many backups with such snapshots, and a snapshot
+ * may be missing or corrupt in any of them. The caller offers the backups to this class, newest
+ * first, until every group has a snapshot. The first backup that is offered determines which groups
+ * existed. An older backup is used only for a group whose snapshot is missing or corrupt in the
+ * newer backups. For example, if group A had no leader when the newest backup was taken, A is
+ * restored from the previous backup, and the other groups from the newest.
  *
  * <p>If a group has not changed, a backup in the archive may refer to the snapshot in an earlier
  * backup instead of containing a copy. This class follows such references. It is not thread-safe.

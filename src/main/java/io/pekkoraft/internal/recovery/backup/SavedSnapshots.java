@@ -42,7 +42,8 @@ public record SavedSnapshots(
   /**
    * The location of a snapshot.
    *
-   * @param folder the folder, within the archive, of the backup that contains the snapshot
+   * @param folder the folder of the backup that contains the snapshot, within the store that holds
+   *     the backups
    * @param time the time of the saved state
    */
   public record Source(String folder, Instant time) {

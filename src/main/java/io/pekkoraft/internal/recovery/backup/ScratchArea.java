@@ -10,12 +10,12 @@ import java.util.stream.IntStream;
 /**
  * A temporary directory into which a command, such as an export, restores event groups (the Raft
  * groups that store the event store's entities) in order to read them. RocksDB can read only local
- * files, so reading even one entity from an archive requires a local copy of the entity's whole
+ * files, so reading even one entity from a backup requires a local copy of the entity's whole
  * group.
  *
- * <p>The copy may contain data that the cluster has erased since the backup. For that reason, only
- * the command-line tool uses such a directory, and a serving node never does. The caller creates
- * the directory, and deletes it afterwards.
+ * <p>The copy may contain deleted data that the cluster has physically removed from its files since
+ * the backup. Such data must not return to the disk of a serving node, so only the command-line
+ * tool uses such a directory. The caller creates the directory, and deletes it afterwards.
  *
  * @param requireRoom is called with the number of bytes that are about to be written, and throws if
  *     the disk does not have that much free space

@@ -146,9 +146,9 @@ public final class StagedGroups implements AutoCloseable {
 
   /**
    * Works like {@link #fill}, but moves the files out of the backup instead of copying them, so
-   * that no additional disk space is needed. Use this method only for a backup on the same file
-   * system that this process has just received and verified. The group must have exactly one
-   * directory, and the result is not durable.
+   * that no additional disk space is needed. Use this method only for a backup that this process
+   * has just received and verified, and that is on the same file system as the group's directory.
+   * The group must have exactly one directory, and the result is not durable.
    */
   public void moveFrom(BackupDirectory backup, int group) {
     var source = backup.root().orElseThrow().resolve(backup.folder());
@@ -193,9 +193,9 @@ public final class StagedGroups implements AutoCloseable {
 
   /**
    * Brings a copied checkpoint forward to the instant of the backup by applying the write batches
-   * that the backup stores after the checkpoint. The resulting position includes a running hash of
-   * the batches, so comparing it with the position in the manifest shows that the checkpoint and
-   * the batches belong together.
+   * that the backup stores after the checkpoint. The resulting {@link BatchPosition} includes a
+   * running hash of the batches, so comparing it with the position in the backup's manifest shows
+   * that the checkpoint and the batches belong together.
    */
   private void applyBatches(BackupDirectory backup, int group, Path copy) {
     try (var store = new NewStore(files, copy)) {
@@ -307,13 +307,15 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Returns an upper bound for the offsets (positions in the order of all writes to the event
-   * store) that the former cluster can have assigned by {@code nowMicros}. The former cluster is
-   * the cluster from which the backup was taken, and it may have kept writing after the backup.
+   * Returns a bound for the offsets (positions in the order of all writes to the event store) that
+   * the former cluster can have assigned by {@code nowMicros}. The former cluster is the cluster
+   * from which the backup was taken, and it may have kept writing after the backup.
    *
-   * <p>Offsets are derived from the clock, but the current time alone is not such a bound, because
-   * a group's offsets may run ahead of the clock. Each group has stored by how much they did (see
-   * {@link TimeMark}). The bound does not cover a further lead that arose only after the backup.
+   * <p>Offsets are derived from the clock, but a group's offsets may run ahead of the clock. Each
+   * group has stored by how much they did (see {@link TimeMark}). The result covers the stored
+   * offsets and this lead, but not a lead that arose only after the backup. For a group without a
+   * lead, the current time is itself a sufficient bound, and the result covers only the stored
+   * offsets.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()

@@ -92,10 +92,7 @@ public sealed interface ExportLine {
       Optional<String> prefix,
       Optional<String> tag,
       @JsonFormat(shape = STRING) Optional<Long> after) {
-    /**
-     * Selects the default namespace if a prefix or a tag is given without a namespace, as the other
-     * tools do.
-     */
+    /** Selects the default namespace if a prefix or a tag is given without a namespace. */
     public Selection {
       if (namespace.isEmpty() && (prefix.isPresent() || tag.isPresent())) {
         namespace = Optional.of("");
@@ -162,8 +159,8 @@ public sealed interface ExportLine {
   /**
    * The durable state of an entity.
    *
-   * @param tags the tag of the state, if it has one. The field is a list, as for events, so that
-   *     the same edit of the file can change the tags of both events and states
+   * @param tags the tag of the state, if it has one. The field is a list, as for events, so that an
+   *     operator who edits the export can change the tags of events and states in the same way
    * @param deleted true if this line is the tombstone of a deleted state, which has no payload
    */
   record State(
@@ -200,6 +197,10 @@ public sealed interface ExportLine {
    * A deletion marker, which records that events were deleted from a slice, so that a projection
    * that had not reached {@code offset} can detect that it has missed events.
    *
+   * <p>The markers with {@code removedAt} that have the same slice and topic are summarized by one
+   * additional line. That line has their highest offset, no {@code removedAt}, and the bitwise
+   * complement of their topic.
+   *
    * @param topic the hash that identifies the tag or entity type of the deleted events
    * @param removedAt the offset at which the events' whole entity was deleted, or 0 if the events
    *     were deleted in another way; see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
@@ -229,8 +230,8 @@ public sealed interface ExportLine {
    * One instance of a projection, such as the instance for one tag or one range of slices.
    *
    * @param shares the slice ranges for which the instance records the progress, each with the
-   *     offset up to which a former owner has processed it. Empty unless the instance has taken
-   *     over slices from another instance or has handed slices over
+   *     offset up to which a former owner has processed it. Empty if these ranges are exactly those
+   *     in {@code sources}, and none has an offset of a former owner
    * @param retired true if an operator has declared with {@code ctl retire} that the instance no
    *     longer runs
    */
@@ -322,8 +323,9 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * An offset of a write that was discarded, for example by a restore from a backup. A reader that
-   * has stored this offset has seen a write that no longer exists, so no query may resume from it.
+   * A single offset from which a query has already tried to resume and was rejected, for example
+   * because a restore from a backup had discarded the write with this offset. The offset is
+   * recorded so that it continues to be rejected.
    */
   record RefusedOffset(@JsonFormat(shape = STRING) long offset) implements ExportLine {}
 

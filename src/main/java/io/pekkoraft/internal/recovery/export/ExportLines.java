@@ -34,10 +34,11 @@ import java.util.stream.Stream;
  * into the lines of one export, on behalf of {@link Exporter}. The header comes first, followed by
  * the selected entities with their events, snapshots and durable states. A full export continues
  * with the projections, the deletion markers (which let a projection detect that it has missed
- * deleted events) and the single offsets from which a query has already been rejected. The ranges
- * of offsets from which no query may resume, for example because a restore has discarded their
- * writes, are in the header of a full export ({@code gaps}). The last line has the number of lines
+ * deleted events) and the {@link ExportLine.RefusedOffset}s. The last line has the number of lines
  * between the header and itself.
+ *
+ * <p>An offset is the position of a write in the order of all writes to the event store. An
+ * incremental export contains only the writes after a given offset.
  */
 final class ExportLines {
   private final Selection selection;

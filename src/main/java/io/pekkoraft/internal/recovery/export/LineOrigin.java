@@ -7,10 +7,10 @@ import io.pekkoraft.internal.store.RecordOutput;
 import java.util.List;
 
 /**
- * The persistence id and the tags that a line had when it was exported. An operator may edit an
- * export before importing it, and the import detects changed ids and tags by comparing the line
- * with its origin. The origin is written in Base64, so that a search-and-replace of a name across
- * the whole file does not change the origin too.
+ * The persistence id and the tags that an {@link ExportLine} had when it was exported. An operator
+ * may edit an export before importing it, and the import detects changed ids and tags by comparing
+ * the line with its origin. The origin is written in Base64, so that a search-and-replace of a name
+ * across the whole file does not change the origin too.
  *
  * @param persistenceId the original persistence id, qualified by its namespace
  */

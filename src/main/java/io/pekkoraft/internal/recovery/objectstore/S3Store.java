@@ -221,8 +221,8 @@ final class S3Store implements ObjectStore {
         try {
           client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(uploadId));
         } catch (SdkException | UncheckedIOException | IllegalStateException ignored) {
-          // Ignore the failure. The uploaded parts remain invisible until a lifecycle rule of the
-          // bucket deletes them.
+          // Ignore the failure. The uploaded parts never become a visible object, and a lifecycle
+          // rule of the bucket can delete them.
         }
         uploadId = null;
       }
@@ -233,8 +233,8 @@ final class S3Store implements ObjectStore {
    * The content of one upload request, which is either a whole object or one part of a multipart
    * upload.
    *
-   * @param md5 the MD5 hash of the content, in Base64. MD5 is used because all servers check it,
-   *     and because Amazon S3 requires it for a bucket with a default Object Lock retention period
+   * @param md5 the MD5 hash of the content, in Base64, with which the server can verify the upload.
+   *     Amazon S3 requires a checksum for a bucket with a default Object Lock retention period
    */
   private record Part(RequestBody body, String md5) {}
 

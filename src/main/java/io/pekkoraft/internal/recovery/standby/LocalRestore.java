@@ -224,12 +224,12 @@ public final class LocalRestore implements BackgroundJob {
    * Returns true if this command restores the same data as the interrupted command that chose the
    * state {@code earlier}.
    *
-   * <p>The times are compared only if the operator has requested a time, because the archive of an
+   * <p>Both states must have the same event store offset (position in the order of all writes).
+   * Their times are compared only if the operator has requested a time, because the archive of an
    * idle cluster keeps gaining segments that contain no writes. The newest point of such an archive
    * gets a later time, although the data is the same. For a restore of the newest point, the
-   * snapshots are compared as well, because the commands of a machine group (a group that runs an
-   * application's state machine) do not raise the event store's offset and are visible only in the
-   * snapshots.
+   * snapshots of the groups that run an application's state machine are compared as well, because
+   * the commands of those groups do not change the event store offset.
    */
   private boolean endsLike(ArchivedState earlier) {
     var state = selection.state();
@@ -267,8 +267,8 @@ public final class LocalRestore implements BackgroundJob {
   /**
    * Runs one round of the restore. After an exception, only {@link #close} may be called.
    *
-   * @throws BackupException if the source is corrupt or a disk fails. The message states whether
-   *     the restore can be resumed
+   * @throws BackupException if the source is corrupt or a disk fails. If the restored data is kept,
+   *     the message tells the operator to repeat the command
    */
   @Override
   public Next step() {
@@ -291,9 +291,9 @@ public final class LocalRestore implements BackgroundJob {
 
   /**
    * Creates the standbys, each of which locks its directory. If locking fails, another process may
-   * be using the directories, and that process's files must not be deleted. The cleanup therefore
-   * covers only the directories that were locked here, and happens only if no plan has been stored
-   * yet.
+   * be using the directories, and that process's files must not be deleted. After such a failure,
+   * this method therefore cleans up only the directories that it has locked, and only if no plan
+   * has been stored yet.
    */
   private void lockDirectories() {
     var own =
@@ -393,8 +393,9 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * Handles a failure of the restore, and returns the exception to throw. The data is kept if a
-   * repeated command can resume from it, and is deleted otherwise.
+   * Handles a failure of the restore, and returns the exception to throw. The data is kept for a
+   * repeated command in two cases: if a directory may already have been published, or if the source
+   * is an archive and the failure may be temporary. Otherwise, the data is deleted.
    */
   private BackupException stop(Throwable cause) {
     var isPermanent =
@@ -419,7 +420,8 @@ public final class LocalRestore implements BackgroundJob {
 
   /**
    * Deletes the unpublished data from all locked directories. The first directory is cleaned up
-   * last, because its lock keeps other processes out of all the directories.
+   * last, because a repeated command locks that directory first, and so cannot start while the
+   * other directories are being cleaned up.
    */
   private void undo(Throwable cause) {
     for (var index = standbys.size() - 1; index >= 0; index--) {

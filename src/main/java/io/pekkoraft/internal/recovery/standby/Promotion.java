@@ -24,34 +24,36 @@ import java.util.stream.IntStream;
 /**
  * Implements {@code pekko-raft backup promote}, which turns a standby into a new cluster. A standby
  * is a set of nodes that continuously restore the archive (the continuous backup) of the <em>former
- * cluster</em>. The promotion first <em>fences</em> the former cluster, by writing an object to the
- * archive that makes that cluster reject writes (it is then <em>shut out</em>). It then stores a
- * <em>decision</em>, which fixes the archive position (the <em>cut</em>) at which all standby nodes
- * stop, and the ids of the new cluster. The archive receives the writes in uploads called
- * <em>segments</em>.
+ * cluster</em>. The archive receives the writes in uploads called <em>segments</em>. The promotion
+ * first <em>fences</em> the former cluster, by writing an object to the archive that makes that
+ * cluster reject writes (it is then <em>shut out</em>). It then stores a <em>decision</em>, which
+ * fixes the archive position (the <em>cut</em>) at which all standby nodes stop, and the ids of the
+ * new cluster.
  *
  * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
- * continues to acknowledge writes. Only the {@link FinalSegment} that {@code ctl close} writes
- * proves that the archive contains all acknowledged writes. Any other promotion must therefore be
- * forced with {@code --force}.
+ * continues to acknowledge writes. For a planned failover, an operator therefore first
+ * <em>closes</em> the former cluster with {@code ctl close}. The cluster then stops accepting
+ * writes and declares a {@link FinalSegment}, which proves that the archive contains all
+ * acknowledged writes. A promotion without this proof requires {@code --force}.
  *
  * <p>The cut is normally the end of the archive, which each node then reaches on its own. If the
- * archive is lost, the nodes cannot advance, and may be one segment apart. In that case, the cut is
- * the newest state for which every event group (a Raft group that stores a share of the event
- * store's entities) has a replica on some node. The nodes that do not have this state join the new
- * cluster without data.
+ * archive is lost, the nodes cannot advance, and may have stopped at different segments. In that
+ * case, the cut is the newest state for which every event group (a Raft group that stores a share
+ * of the event store's entities) has a replica on some node. The nodes that do not have this state
+ * join the new cluster without data.
  *
  * <p>A decision cannot be changed, because nodes may already have carried it out. However, the
  * decision becomes <em>void</em> if the former cluster is reopened for writes, which only the
  * archive shows. A repeated command therefore checks the archive before it reports an earlier
- * decision, and permanently rejects a void decision.
+ * decision, and fails if the decision is void, even with {@code --force}.
  *
  * <p>The command is a state machine with the states in {@link State}, and {@link #transition} lists
  * all transitions. It stores nothing on its own machine. If it is interrupted, the next command
  * starts in the first state and finds the objects that the earlier command has written.
  *
- * <p>The methods block, and throw a {@link BackupException} on failure. An instance can be used
- * only once.
+ * <p>The methods block. They throw an {@link IllegalStateException} if the archive belongs to
+ * another cluster, and a {@link BackupException} for other failures. An instance can be used only
+ * once.
  */
 public final class Promotion {
   /**
@@ -127,13 +129,13 @@ public final class Promotion {
     /** Rejects a promotion that is unsafe or cannot succeed. Nothing has been changed yet. */
     CHECKING,
     /**
-     * Makes the former cluster reject writes. That cluster stays closed until an operator runs
-     * {@code ctl open --force}.
+     * Makes the former cluster reject writes. That cluster keeps rejecting them until an operator
+     * runs {@code ctl open --force}.
      */
     FENCING,
     /**
-     * Tells the standby nodes to stop following the archive, and then finds the end of the archive.
-     * The nodes do not advance to any newer segment afterwards.
+     * Freezes the standby nodes, which tells them to stop following the archive, and then finds the
+     * end of the archive. No node advances beyond that end.
      */
     FREEZING,
     /**
@@ -141,7 +143,10 @@ public final class Promotion {
      * cluster.
      */
     CHOOSING,
-    /** Writes the decision. The nodes then finish their directories without this command. */
+    /**
+     * Writes the decision. Each node then turns its directory into a data directory of the new
+     * cluster, without this command.
+     */
     DECIDING,
     /**
      * Checks that the decision of another command has not become void. With {@code --force}, this
@@ -359,10 +364,10 @@ public final class Promotion {
   }
 
   /**
-   * Returns the number of the archive segment at which {@code ctl erase} last removed deleted data
-   * from the former cluster's files, according to the note that {@code ctl erase} leaves in the
-   * archive. If the note is missing or unreadable, the result is {@code Long.MAX_VALUE}, which
-   * makes the nodes remove all deleted data from their files.
+   * Returns the number of the segment that was the newest in the archive when {@code ctl erase}
+   * last removed deleted data from the former cluster's files. The number comes from a note that
+   * {@code ctl erase} leaves in the archive. If the note is missing or unreadable, the result is
+   * {@code Long.MAX_VALUE}, which makes the nodes remove all deleted data from their files.
    */
   private Optional<Long> lastErasure() {
     return ifReadable(
@@ -458,9 +463,10 @@ public final class Promotion {
    * Returns the final segment of the closed former cluster. If there is no valid final segment,
    * adds the reason to {@code losses} and returns empty.
    *
-   * <p>A {@code ctl open} that runs after the fencing marks the final segment as void, but no node
-   * reopens, because each node finds the promotion in the archive. A final segment at which this
-   * command has fenced the cluster therefore remains valid.
+   * <p>A {@code ctl open} that runs after the fencing marks the final segment as invalid in the
+   * archive. However, no node of the former cluster accepts writes again, because each node finds
+   * the promotion in the archive. If this command has fenced the cluster at a final segment, this
+   * method therefore returns that segment despite the mark.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {
@@ -534,8 +540,9 @@ public final class Promotion {
 
   /**
    * Returns the newest state for which every event group has at least one replica on a reporting
-   * node, or empty if there is no such state. If the archive and a node have equally new states,
-   * the archive's state is preferred.
+   * node, or empty if there is no such state. The candidates are the archive's state and, only with
+   * {@code --force} and without a final segment, the states in the nodes' reports. If the archive
+   * and a node have equally new states, the archive's state is preferred.
    */
   private Optional<Choice> choose(List<StandbyReport> reports) {
     var choices = new ArrayList<Choice>();
@@ -555,10 +562,11 @@ public final class Promotion {
   }
 
   /**
-   * Chooses the state of the new cluster. If the archive's state cannot be used, the choice depends
-   * on the states in the nodes' reports. A report is several seconds old, so a node that still
-   * applies segments may have passed the reported state. This method therefore first waits for the
-   * nodes to report that they are frozen, which means that they have stopped applying segments.
+   * Chooses the state of the new cluster. If the archive's state is not the best candidate, the
+   * choice depends on the states in the nodes' reports. A report can be several seconds old, so a
+   * node that still applies segments may have passed the reported state. In that case, this method
+   * therefore waits up to {@link #FREEZE_TIMEOUT} for the nodes to report that they are frozen
+   * (have stopped applying segments), and uses only the reports of frozen nodes.
    */
   private void chooseWhileFrozen() {
     var reports = recentReports();

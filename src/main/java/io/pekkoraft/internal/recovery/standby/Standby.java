@@ -41,23 +41,26 @@ import org.jspecify.annotations.Nullable;
  * the later writes, and a <em>cut</em> is the state of the event store at one position in the
  * archive.
  *
+ * <p>A {@link Promotion} is the command that turns the standby into a running cluster, the <em>new
+ * cluster</em>. The command <em>freezes</em> the nodes, so that they accept no newer segment, and
+ * stores a <em>decision</em> with the cut and the ids of the new cluster.
+ *
  * <p>The job has three phases. First, it agrees with the other nodes, through the {@link
  * StandbyCoordination}, on the event groups (the Raft groups that store the entities) that this
  * node holds. Then it follows the archive, by loading a base backup and applying each new segment.
- * A {@link Promotion} is the command that turns the standby into a running cluster, the <em>new
- * cluster</em>. It <em>freezes</em> the nodes, so that they accept no newer segment, and stores a
- * <em>decision</em> with the cut and the ids of the new cluster. Finally, the job advances to that
- * cut and <em>publishes</em> the result as a data directory on which a node can start.
+ * Finally, it advances to the cut of the decision and <em>publishes</em> the result, by moving the
+ * files into place. The directory is then <em>finished</em>, and a node of the new cluster can
+ * start on it.
  *
  * <p>This class also performs every ordinary restore, from an archive or from a single backup. A
  * restore is a standby whose cut is fixed from the start, and which promotes itself when all nodes
  * have reached that cut. Either each node runs this job for its own directory, or a {@link
  * LocalRestore} runs the jobs for all directories.
  *
- * <p>A step that loads a base backup takes a long time, so this job runs on the thread of its
- * command. A standby that follows the archive reports failures to read the archive and retries,
- * whereas a restore throws. A step also throws if the options or the directory are wrong, or if the
- * disk fails.
+ * <p>A step can block for a long time, for example while it loads a base backup. If the archive
+ * cannot be read, a standby that follows the archive reports the failure and retries, whereas a
+ * restore throws. A step also throws if the options or the directory are wrong, or if the disk
+ * fails.
  */
 public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -90,8 +93,9 @@ public final class Standby implements BackgroundJob {
   private @Nullable StandbyReplay replay;
 
   /**
-   * The cut toward which this node is advancing. It is the newest cut that was found before a
-   * promotion froze the standby, or the fixed end of a restore.
+   * The cut toward which this node advances until there is a decision. For a restore, it is the
+   * fixed end. For a standby, it is the newest cut that the node has found in the archive, and does
+   * not change while the node is frozen.
    */
   private Optional<ArchiveCut> goal = Optional.empty();
 
@@ -99,9 +103,9 @@ public final class Standby implements BackgroundJob {
   private boolean isFrozen;
 
   /**
-   * The number of the archive segment at which {@code ctl erase} last removed deleted data from the
-   * former cluster's files, as of the last check of the archive. This node must remove that data
-   * from its own files too.
+   * The number of the segment that was the newest in the archive when {@code ctl erase} last
+   * removed deleted data from the former cluster's files, as of this node's last check of the
+   * archive. This node must remove that data from its own files too.
    */
   private Optional<Long> erasure = Optional.empty();
 
@@ -413,8 +417,8 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Performs one step for a node that keeps corrupt databases. A corrupt database cannot be used at
-   * all, so the node only checks whether the archive can replace the data now, or whether the new
-   * cluster has been bootstrapped without this node.
+   * all, so the node only checks whether the archive can replace the data now, or whether a
+   * promotion has decided to start the new cluster without this node.
    */
   private Next awaitReplacement() {
     isFrozen = coordination.isFrozen();
@@ -570,16 +574,18 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Finishes a directory that cannot be a founding member of the new cluster, because the decision
-   * does not list the directory or because a copy of the directory has already taken its place. The
-   * node then joins that cluster as a new node without data. Any data in the directory is
-   * discarded, because the peers that were assigned to this node may already have voted from
-   * another directory, and must not vote twice.
+   * Finishes a directory that cannot be one of the directories with which the new cluster starts.
+   * Either the decision does not list the directory, or a copy of the directory (such as a disk
+   * snapshot) has already created the Raft peers that the decision assigns to it. The node then
+   * joins the new cluster as a new node without data. Any data in the directory is discarded,
+   * because the peers that were assigned to this node may already have voted from another
+   * directory, and must not vote twice.
    */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
-      // This call throws if the archive now belongs to another cluster. The decision was then left
-      // in this location by an earlier standby.
+      // This call throws an IllegalStateException, which is not caught here, if the archive now
+      // belongs to another cluster. In that case, the decision is left over from an earlier standby
+      // that used the same location.
       refresh();
     } catch (BackupException e) {
       // Ignore the failure, because the former cluster's archive may have been deleted since the
@@ -679,9 +685,10 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Copies the snapshots of the groups that run an application's state machine from the archive to
-   * this node, so that a promotion is possible even if the archive is lost. Every node checks for
-   * new snapshots at the same segments, namely the first segment of each minute, so the nodes
-   * usually have the same snapshots.
+   * this node, so that a promotion is possible even if the archive is lost. The method looks for
+   * new snapshots only if the time of {@code cut} is in a different minute than at its last check.
+   * Nodes that keep up with the archive therefore check at the same segments, and usually have the
+   * same snapshots.
    */
   private void keepSnapshots(ArchiveCut cut) {
     var minute = cut.time().truncatedTo(ChronoUnit.MINUTES);
@@ -821,8 +828,9 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Verifies the checksums of a standby's database files one last time before the directory is
-   * finished. An ordinary restore skips this check, because it has only just written its files from
-   * data whose checksums it verified.
+   * finished, as far as the time limit of {@link StandbyScrub#runLastPass} allows. An ordinary
+   * restore skips this check, because it has only just written its files from data whose checksums
+   * it verified.
    */
   private void verifyTables() {
     var unverified = plan.end().isEmpty() ? scrub.runLastPass(replay.stores()) : 0;

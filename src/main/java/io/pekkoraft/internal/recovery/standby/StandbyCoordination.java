@@ -25,9 +25,13 @@ import java.util.stream.IntStream;
 /**
  * The shared objects through which the nodes of a standby and the operator's commands coordinate. A
  * standby is a set of nodes that continuously restore the archive (the continuous backup) of the
- * <em>former cluster</em> until a {@link Promotion} turns them into a new cluster. The nodes never
- * communicate directly. Instead, they read and write the following JSON objects, which are stored
- * in the archive or in another directory or bucket.
+ * <em>former cluster</em> until a {@link Promotion} turns them into a new cluster. The archive
+ * consists of base backups and of segments with the later writes. An ordinary <em>restore</em> uses
+ * the same objects, but stops at a fixed point and needs no promotion. In both cases, a node
+ * <em>finishes</em> by turning its directory into a data directory of the new cluster.
+ *
+ * <p>The nodes never communicate directly. Instead, they read and write the following JSON objects,
+ * which are stored in the archive or in another directory or bucket.
  *
  * <pre>
  *   standby/plan        the {@link Plan}, written by the first node that starts
@@ -35,17 +39,19 @@ import java.util.stream.IntStream;
  *   standby/report-N    the {@link StandbyReport} of node N; no other object is replaced
  *   standby/frozen      tells the nodes to stop following, because a promotion has started
  *   standby/promotion   the {@link Decision}
- *   standby/unconfirmed lets the nodes finish although the archive does not confirm the
- *                       promotion; written by --force
- *   standby/founder-ID  exists once the directory with this id is part of the new cluster
+ *   standby/unconfirmed lets the nodes finish although the archive does not confirm that the
+ *                       former cluster rejects writes; written by --force
+ *   standby/founder-ID  ensures that only one copy of the directory with this id creates
+ *                       Raft peers of the new cluster; see {@link #mayFound}
  * </pre>
  *
- * <p>No lock is needed, because the first process that creates an object wins and the other
- * processes use its content. The methods block, and throw a {@link BackupException} on failure.
+ * No lock is needed, because the first process that creates an object wins and the other processes
+ * use its content. The methods block, and throw a {@link BackupException} on failure.
  */
 public record StandbyCoordination(ObjectStore store) {
   /**
    * The warning that is printed after a restore, and after a promotion that may have lost writes.
+   * An erasure ({@code ctl erase}) removes deleted data from the files of the nodes.
    */
   public static final String REPEAT_ERASURES =
       "Data that was erased may be back, or still be in the files. Repeat the erasures with"
@@ -112,18 +118,20 @@ public record StandbyCoordination(ObjectStore store) {
    * The outcome of a promotion or restore: the data and the ids with which the new cluster starts.
    * The decision is stored once, and each node carries it out for its own directory.
    *
-   * @param highestOffset an event store offset above which the new cluster assigns all its offsets
+   * @param highestOffset an event store offset (position in the order of all writes). The new
+   *     cluster assigns only higher offsets
    * @param losses sentences that describe the possible data loss that the operator has accepted
    *     with {@code --force}
    * @param isFormerShutOut true if the archive contains the object that makes the former cluster
    *     reject writes, which is called shutting that cluster out
-   * @param stop the number with which the archive identifies the run of {@code ctl close} that had
-   *     stopped the former cluster's writes before that cluster was shut out, or empty if that
-   *     cluster may still have been accepting writes
+   * @param stop present if {@code ctl close} had stopped the former cluster's writes before that
+   *     cluster was shut out. The archive numbers the runs of {@code ctl close}, and the value is
+   *     the number of that run. Empty if the former cluster may still have been accepting writes
    * @param takeover the facts with which a later check determines whether the former cluster has
-   *     been reopened. Empty for a restore, and for a promotion by version 0.3.0
-   * @param erasure the number of the archive segment at which {@code ctl erase} last ran. If
-   *     present, the nodes must remove the erased data from their files before they finish
+   *     been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
+   * @param erasure if present, the nodes must remove the data that the former cluster has erased
+   *     from their own files before they finish. The value is the number of the segment that was
+   *     the newest when {@code ctl erase} last ran, or {@code Long.MAX_VALUE} if that is unknown
    */
   public record Decision(
       ArchivedState state,
@@ -360,8 +368,8 @@ public record StandbyCoordination(ObjectStore store) {
    */
   Decision decide(Decision decision) {
     var first = createOrRead(PROMOTION, decision, Decision.class);
-    // Freeze again, because the nodes look for a decision only while they are frozen, and another
-    // command may have canceled the freeze with thaw().
+    // Freeze again, because a node that follows the archive looks for a decision only while it is
+    // frozen, and another command may have canceled the freeze with thaw().
     freeze();
     return first;
   }

@@ -225,9 +225,9 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      // The segment's number is below erasedAt, although the data had already reached that number.
-      // The archive is therefore reusing segment numbers, so reset erasedAt, which can no longer be
-      // compared with the numbers of new segments.
+      // The data had already reached the segment erasedAt, but this segment has a lower number.
+      // This happens if a new archiver (the node that writes the archive) reuses segment numbers.
+      // Reset erasedAt, because it can no longer be compared with the numbers of new segments.
       saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {

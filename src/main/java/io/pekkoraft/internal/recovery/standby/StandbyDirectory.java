@@ -302,8 +302,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns true if an earlier run has finished this directory. In that case, only {@link
-   * #takeover} and {@link #restored} may be called.
+   * Returns true if an earlier run has finished this directory. In that case, the directory must
+   * not be changed, and {@link #takeover} and {@link #restored} describe how it was finished.
    */
   boolean isFinished() {
     return isFinished;
@@ -404,10 +404,11 @@ final class StandbyDirectory implements AutoCloseable {
   // Preparing and publishing the data directory.
 
   /**
-   * Warms up the JVM by writing the peers of a small dummy cluster and deleting them again. The
-   * first time that peers are written, loading Pekko's classes takes several seconds, and this
-   * method spares {@link #prepare} that delay. It may run on a different thread than the other
-   * methods, but must complete before {@link #publish} or {@link #discard} is called.
+   * Warms up the JVM by writing the initial Raft state for the peers of a small dummy cluster, and
+   * deleting it again. The first time that such state is written, loading Pekko's classes takes
+   * several seconds, and this method spares {@link #prepare} that delay. It may run on a different
+   * thread than the other methods, but must complete before {@link #publish} or {@link #discard} is
+   * called.
    */
   void rehearse(Instant now) {
     var id = randomId();
@@ -458,10 +459,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes the last changes to the databases (see {@link StandbyData#finish}) and writes the Raft
-   * peers of the new cluster into {@code result}, so that only the renames in {@link #adopt} and
-   * {@link #publish} remain. {@code data} must be at exactly the archive position that the decision
-   * specifies.
+   * Makes the last changes to the databases (see {@link StandbyData#finish}), and writes the
+   * initial Raft state of this directory's peers in the new cluster into {@code result}. Only the
+   * renames in {@link #adopt} and {@link #publish} then remain. {@code data} must be at exactly the
+   * archive position that the decision specifies.
    */
   void prepare(StandbyCoordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());
@@ -494,10 +495,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Prepares a directory that is not a founding member of the new cluster. The directory receives a
-   * new id and the cluster's placement table (which assigns replicas to data directories), but no
-   * peers. With that table, its node can only join the new cluster, and cannot bootstrap a separate
-   * cluster with an empty event store.
+   * Prepares a directory whose node joins the new cluster later, instead of being one of the nodes
+   * with which that cluster starts. The directory receives a new id and the cluster's placement
+   * table (which assigns replicas to data directories), but no peers. With that table, its node can
+   * only join the new cluster, and cannot bootstrap a separate cluster with an empty event store.
    */
   void prepareWithoutData(NewCluster cluster) {
     var other = Note.first(note.run());

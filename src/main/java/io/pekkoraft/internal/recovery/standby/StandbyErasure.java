@@ -132,16 +132,16 @@ final class StandbyErasure {
   }
 
   /**
-   * Returns true if a database must be rewritten now, which is normally the case when its oldest
-   * unerased deletion is half as old as the deadline.
+   * Returns true if a database must be rewritten now, which is normally the case when the age of
+   * its erasure mark has reached half of the deadline.
    *
-   * <p>Two kinds of deletions can be due as soon as they arrive. First, the cluster retains deleted
-   * events until the projections have read them. The later removal of such events counts from their
-   * original deletion, so it can already be half as old as the deadline. Second, a deletion whose
-   * time is in the future has an unknown age, and is due immediately. To prevent these deletions
-   * from causing continuous rewrites, the rewrites of a database are spaced one eighth of the
-   * deadline apart. The spacing does not apply once a deletion has reached five eighths of the
-   * deadline.
+   * <p>In two cases, a mark can be due as soon as it appears. First, the cluster may retain deleted
+   * events until the projections have read them, and remove their keys only then. The mark then has
+   * the time of the original deletion, which may already be half of the deadline ago. Second, a
+   * mark that is more than {@link #CLOCK_SKEW} in the future has an unknown age, and is due
+   * immediately. To prevent such marks from causing continuous rewrites, the rewrites of a database
+   * start at least one eighth of the deadline apart. This spacing does not apply once the age of
+   * the mark has reached five eighths of the deadline.
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -27,11 +27,12 @@ import java.util.stream.Stream;
  * replaces the archived cluster.
  *
  * <p>The node has up to two sets of databases, each a {@link StandbyData}. Normally, a step applies
- * the next segment to the <em>current</em> data. If the archive cannot continue the current data,
- * because it has a gap or the required segments have expired, a base backup is loaded as the
- * <em>next</em> data. The current data is kept until the next data has caught up, because loading a
- * large base backup takes hours and the archive may be lost in the meantime. The initial load works
- * in the same way, except that there is no current data yet.
+ * the next segment to the <em>current</em> data. Sometimes the archive cannot continue the current
+ * data, for example because the following writes were never archived or their segments have
+ * expired. A base backup is then loaded as the <em>next</em> data. The current data is normally
+ * kept until the next data has caught up, because loading a large base backup takes hours and the
+ * archive may be lost in the meantime ({@link #discardIfOverdue} describes an exception). The
+ * initial load works in the same way, except that there is no current data yet.
  *
  * <p>The methods block. This class is not thread-safe.
  */
@@ -91,8 +92,9 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Opens the data in the subdirectory {@code name}, if there is any. Data with a different set of
-   * event groups was left by a standby that has since been replaced, and is deleted.
+   * Opens the data in the subdirectory {@code name}, if there is any. If that data has other event
+   * groups (the Raft groups that store the entities) than this node must hold now, it is deleted
+   * and the result is empty.
    */
   private Optional<StandbyData> open(String name) {
     var found = StandbyData.open(files, directory.resolve(name));
@@ -149,7 +151,7 @@ final class StandbyReplay implements AutoCloseable {
           tail,
           part -> progress.accept(route.map(it -> it.withinBase(part.fraction())).orElse(part)));
     } catch (BackupException e) {
-      // The base backup is corrupt or has expired.
+      // Abandon the base backup if it is corrupt or has expired.
       if (e.reason() == BackupException.Reason.DAMAGED) {
         discardNext();
       }
@@ -168,8 +170,8 @@ final class StandbyReplay implements AutoCloseable {
       discardIfOverdue(data);
       // Switch only to a base backup that starts after the missing or corrupt segment, because an
       // older base backup would need that segment too. If there is no such backup, fail this step
-      // and keep the data, because the segment may still appear, for example if the archive is a
-      // bucket to which another bucket is replicated with a delay.
+      // and keep the data (unless it was discarded above). The segment may still appear, for
+      // example if this node reads a delayed replica of the archive's bucket.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
     }
@@ -196,9 +198,9 @@ final class StandbyReplay implements AutoCloseable {
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {
     triedBases.values().removeIf(since -> since.hasPassed(BASE_PAUSE));
     Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
-    // Prefer the base backup that was planned for the restore. If nothing was written in between, a
-    // later base backup also leads to the goal. However, the operator may have chosen an earlier
-    // time precisely because that later backup is corrupt.
+    // Prefer the base backup that was planned for the restore. A later base backup also leads to
+    // the goal if nothing was written between the goal and that backup. However, the operator may
+    // have chosen an earlier time precisely because that later backup is corrupt.
     var base =
         route
             .flatMap(it -> tail.baseFor(goal, firstSegment, isUntried.and(it.base()::equals)))

@@ -7,10 +7,11 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * The status that one node of a standby (a continuous restore from a cluster's archive)
- * periodically stores in the {@link StandbyCoordination}. {@link StandbyStatus} shows the reports
- * to the operator, and {@link Promotion}, which turns the standby into a new cluster, uses them to
- * choose the data and the founding nodes of the new cluster.
+ * The status that one node of a standby periodically stores in the {@link StandbyCoordination}. A
+ * standby continuously restores a cluster's archive (its continuous backup, which consists of base
+ * backups and of segments with the later writes). {@link StandbyStatus} shows the reports to the
+ * operator. {@link Promotion}, which turns the standby into a new cluster, uses them to choose the
+ * data and the nodes with which the new cluster starts.
  *
  * @param directory the id of the node's data directory
  * @param groups the numbers of the event groups (the Raft groups that store the event store's
@@ -18,10 +19,10 @@ import java.util.SortedSet;
  * @param data the state with which the node could be promoted even if the archive were lost, or
  *     empty if the node has no complete state
  * @param offsetBound an upper bound for the offsets (positions in the order of all writes) that the
- *     archived cluster has assigned in these groups. The new cluster assigns only higher offsets.
- *     The bound holds until {@link #SILENCE} has elapsed after {@code time}
+ *     archived cluster can have assigned in these groups by {@code time} plus {@link #SILENCE}. The
+ *     new cluster assigns only higher offsets
  * @param isFrozen true if the node has seen that a promotion is in progress, and therefore keeps
- *     {@code data} unchanged
+ *     {@code data} unchanged until the promotion has chosen the new cluster's data
  * @param time the time of the report, according to the node's wall clock
  */
 record StandbyReport(
@@ -35,7 +36,10 @@ record StandbyReport(
     Optional<String> problem,
     Instant time) {
 
-  /** The time without a report after which a node is considered lost. */
+  /**
+   * The age at which a report is out of date. The status then shows the node as silent, and a
+   * promotion does not rely on the node's data.
+   */
   static final Duration SILENCE = Duration.ofMinutes(1);
 
   enum State {

@@ -36,9 +36,10 @@ final class CallQueue {
   private static final int NODE_BYTES = 16 << 20;
 
   /**
-   * The maximum number of bytes of large writes that a node has in flight. The limit is low,
-   * because small writes queue behind these bytes on the connection. A write that exceeds the limit
-   * is still sent, but no further large write to its group follows until it has completed.
+   * The maximum number of bytes of large writes that a node has in flight, divided evenly among the
+   * event groups. The limit is low, because small writes queue behind these bytes on the
+   * connection. A write that exceeds its group's share is still sent, but no further large write to
+   * that group follows until it has completed.
    */
   private static final int NODE_LARGE_WRITE_BYTES = 2 << 20;
 

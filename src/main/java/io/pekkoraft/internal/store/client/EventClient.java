@@ -75,7 +75,9 @@ public interface EventClient {
    * its positions in the feeds that it reads. A feed is the sequence of entries of one query, such
    * as the events with one tag. This method writes nothing.
    *
-   * @param upTo the highest offset to consider, or {@link SourceBacklog#NOW} for all entries
+   * @param upTo the highest offset (position in the order of all writes) to consider, or {@link
+   *     SourceBacklog#NOW} for all entries. A feed of durable states is always considered to its
+   *     end; see {@link SourceBacklog#targetOf}
    * @param mayBeStale true if a deposed leader may answer, so that the reads do not need a quorum
    */
   default CompletionStage<SourceBacklog> findBacklog(

@@ -35,9 +35,11 @@ import org.jspecify.annotations.Nullable;
  * event group that stores the request's slice. An event group is a Raft group that stores the
  * entities of a range of Pekko's slices.
  *
- * <p>A node must not use the event groups before it has verified that its Pekko Cluster belongs to
- * the same event store. The router holds requests until then. If the node is rejected, all requests
- * fail with the reason.
+ * <p>A node must not use the event groups while its Pekko Cluster is <em>unverified</em>, for
+ * example because that cluster may belong to another event store than the node's own data (see
+ * {@link Placement#isInUnverifiedCluster}). The router holds requests during that time. If the node
+ * is {@linkplain Placement#refused rejected}, for example because it is configured with the wrong
+ * number of event groups, all requests fail with the reason.
  */
 public final class EventRouter implements EventClient {
   /**

@@ -103,8 +103,8 @@ public final class IdListing {
 
   /**
    * Reads a page like {@link #page}, but also stops after it has examined a limited number of ids.
-   * An HTTP request is therefore answered in time even if the filter rejects millions of ids, such
-   * as the tombstones of deleted entities.
+   * The call therefore stays short even if the filter rejects millions of ids, such as the ids of
+   * deleted entities.
    *
    * @throws IllegalArgumentException if {@code after} does not start with the prefix of this
    *     listing

@@ -78,8 +78,9 @@ public final class JsonEdit {
   }
 
   /**
-   * Chooses the CBOR type for an edited value. The value is given the type of the stored value that
-   * it replaces. If that does not determine the type, a fractional number becomes a double, unless
+   * Chooses the CBOR type for an edited value. Base64 text that replaces bytes becomes bytes. A
+   * number that replaces a decimal is left as it is, and a number that replaces a binary
+   * floating-point number becomes a double. Any other fractional number becomes a double, unless
    * this would change its digits.
    */
   private static JsonNode withBinaryType(JsonNode stored, JsonNode edited) {

@@ -28,8 +28,9 @@ final class ListReply {
   /**
    * Creates the reply for a list with the given number of requests.
    *
-   * @param afterWriter the executor that sends an earlier part. It runs the task after the writer
-   *     actor, which reports the outcomes, has finished processing its current message
+   * @param afterWriter the executor that sends an earlier part. It should run the task only after
+   *     the writer actor, which reports the outcomes, has finished processing its current message.
+   *     If it runs the task sooner, the reply merely has more parts
    */
   ListReply(
       RequestFormat format, int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * hands out large replies in parts, and limits the memory that these requests and replies use.
  *
  * <p>A large call is admitted as long as any of that memory is free, even if the call needs more
- * than is left. The limit is therefore exceeded by at most one call, and smaller calls cannot
- * starve a larger call. This class is thread-safe.
+ * than is left, so that smaller calls cannot starve a larger call. The memory in use can therefore
+ * exceed the limit, and no further large call is admitted until it is below the limit again. This
+ * class is thread-safe.
  */
 final class MultipartServer {
   /**
@@ -61,7 +62,8 @@ final class MultipartServer {
      *
      * @param reserve reserves memory for a stored value of the given size in bytes, such as a
      *     snapshot that the reply will contain. The handler must call it before reading the value.
-     *     It throws {@link Overloaded} if no memory is free
+     *     It may throw {@link Overloaded} if the value is larger than one part and no memory is
+     *     free
      * @param earlierParts sends a small part of the reply ahead of the returned result
      */
     CompletionStage<ByteString> handle(

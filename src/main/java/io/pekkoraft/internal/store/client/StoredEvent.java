@@ -18,8 +18,8 @@ public interface StoredEvent extends StoredPayload {
   long offset();
 
   /**
-   * Returns the time of the write according to the clock of the leader's node, with millisecond
-   * precision.
+   * Returns the time of the write, with millisecond precision. The time comes from the leader's
+   * node, unless the event already had a timestamp when it was written, as in a migration.
    */
   Instant timestamp();
 

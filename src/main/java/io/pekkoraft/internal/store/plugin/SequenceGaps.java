@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Distinguishes the gaps in sequence numbers that Pekko allows from gaps that mean that the store
- * has lost events. The journal uses this class to compute the stored sequence number that each
- * write must expect.
+ * has lost events. Each write tells the store which highest sequence number it <em>expects</em>
+ * there, and fails if the store has a different number. The journal uses this class to compute the
+ * expected number.
  *
- * <p>An actor's sequence number runs ahead of its stored events in only two cases: after a rejected
- * write, and after a recovery from a snapshot that is ahead of the events. The journal of the
- * actor's own actor system observes both cases and records them here. For example, if event 5 is
- * rejected, the write of event 6 must expect 4 as the highest stored number. Without a recorded
+ * <p>An actor's sequence number may run ahead of its stored events in only two cases: after a
+ * rejected write, and after a recovery from a snapshot that is ahead of the events. The journal of
+ * the actor's own actor system observes both cases and records them here. For example, if event 5
+ * is rejected, the write of event 6 must expect 4 as the highest stored number. Without a recorded
  * gap, the write expects 5, and fails if the store has only 4.
  *
  * <p>A journal is not notified when an actor stops, so only the most recently used ids are kept. If
@@ -99,7 +100,7 @@ public final class SequenceGaps {
    * Returns the sequence number that the stored events must have reached before a snapshot or a
    * deletion at the number {@code counted} is allowed. Known gaps are taken into account as in
    * {@link #storedAt}. The result is 0 if the journal has no record of the id, because the actor
-   * may then be using a different journal.
+   * may be using this plugin's snapshot store together with a different journal.
    */
   public synchronized long requiredAt(String id, long counted) {
     return idsOfJournal.contains(id) ? storedAt(gaps.get(id), counted) : 0;

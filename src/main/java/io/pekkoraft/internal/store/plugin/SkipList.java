@@ -39,8 +39,9 @@ public record SkipList(String setting, Set<String> names) {
 
   /**
    * Returns the name by which the setting refers to an event or a revision: the persistence id,
-   * {@code #}, and the sequence number or revision. The id includes its namespace, so a section
-   * that is copied for another tenant does not skip any entries of that tenant.
+   * {@code #}, and the sequence number or revision. The id includes its namespace, the prefix that
+   * separates the data of different tenants. If the plugin's configuration is copied for another
+   * tenant, the listed names therefore match no entries of that tenant.
    */
   public static String nameOf(String qualifiedId, long number) {
     return qualifiedId + "#" + number;

@@ -16,7 +16,8 @@ import java.util.Optional;
  * The position of a {@link FeedReader} in one feed of one event group (a Raft group that stores a
  * share of the entities), together with a buffer of the entries that have been read ahead. A feed
  * is the ordered sequence of entries that a query reads, such as all events with one tag. The
- * reader has one cursor for each feed and group, and merges their entries by offset.
+ * reader has one cursor for each feed and group, and merges their entries by offset, the position
+ * of a write in the order of all writes to the event store.
  *
  * <pre>
  *   delivered │ buffer │ to be fetched │ no entries │ unknown
@@ -24,15 +25,16 @@ import java.util.Optional;
  *                   readTo         changedTo    watermark
  * </pre>
  *
- * <p>The <em>watermark</em> is the offset up to which the group will commit no further write. The
- * node learns of new writes and of the watermark through the {@link GroupWatch}, which sends a long
- * poll (a <em>watch</em>) to the group's <em>writer</em>, the actor that serves requests on the
- * leader's node.
+ * The <em>watermark</em> is the offset up to which the group will commit no further write. The node
+ * learns of new writes and of the watermark through the {@link GroupWatch}, which sends a long poll
+ * (a <em>watch</em>) to the group's <em>writer</em>, the actor that serves requests on the leader's
+ * node. A writer is <em>deposed</em> once a newer writer has taken over, for example after a change
+ * of leader.
  *
  * <p>The cursor fetches pages only until {@code readTo} has reached {@code changedTo}. From then
  * on, it has read all entries up to the watermark, which advances without any request from this
- * cursor. The cursor of a live query that keeps up with the writes does not fetch at all, because
- * its pages arrive with the replies to the watch.
+ * cursor. If a live query keeps up with the writes, its pages can arrive with the replies to the
+ * watch, so that its cursor does not have to fetch them; see {@link #subscriptionAfter}.
  */
 final class FeedCursor {
   /**
@@ -62,8 +64,8 @@ final class FeedCursor {
   private long changedTo;
 
   /**
-   * The offset of the last entry that was delivered. Each fetch includes this offset, so that the
-   * group can reject the fetch if its history no longer contains the offset, for example after a
+   * The offset of the last entry that was delivered, or 0. Each fetch includes this offset, so that
+   * the group can reject the fetch if it has lost the write at that offset, for example in a
    * restore from a backup.
    */
   private long lastDelivered;
@@ -127,11 +129,11 @@ final class FeedCursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    // A read from a deposed writer may return events that have been deleted. That does not matter
-    // to a projection, which receives deleted events anyway until it has processed them. The
-    // exception is a projection that starts below removedTo. It must not receive the events of
-    // entities that an operator removed up to that offset, and a deposed writer may not know of the
-    // removal.
+    // A deposed writer may return events that have since been deleted. That normally does not
+    // matter to a projection, which receives deleted events anyway until it has processed them.
+    // However, a projection must not receive the events of an entity that an operator deleted as a
+    // whole at or before the offset removedTo. A projection that starts below that offset therefore
+    // must not read from a deposed writer, which may not know of that deletion.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -153,9 +155,9 @@ final class FeedCursor {
 
   /**
    * Makes the cursor fetch up to {@code lastOffset}, which the caller has read linearizably. This
-   * prevents stale reads, because a deposed writer that has not reached this offset cannot answer
-   * such a fetch. The check is needed because an idle writer may not notice for a long time that it
-   * has been deposed.
+   * prevents stale reads: a writer that has not reached this offset must confirm its leadership
+   * before it answers such a fetch, and a deposed writer cannot do so. The check is needed because
+   * an idle writer may not notice for a long time that it has been deposed.
    */
   void requireWritesUpTo(long lastOffset) {
     changedUpTo(lastOffset);

@@ -104,8 +104,9 @@ public final class FeedReader {
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
   /**
-   * For each feed, the offset up to which a projection ignores entities that were removed as a
-   * whole. See {@link NodeReaders#openForProjection}.
+   * For each feed, an offset. The reader omits the events of an entity if an operator deleted the
+   * whole entity at or before that offset. The map is empty unless the reader belongs to a
+   * projection. See {@link NodeReaders#openForProjection}.
    */
   private final Map<Feed, Long> removedTo;
 
@@ -161,9 +162,9 @@ public final class FeedReader {
    * this method again until the previous result has completed. Callbacks on the result must not
    * block.
    *
-   * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the reader
-   * has seen an offset that does not belong to the history of this store, for example after a
-   * restore from a backup.
+   * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the query
+   * resumes from, or has delivered, an offset that this store does not know, for example because a
+   * restore from a backup has discarded that write.
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();

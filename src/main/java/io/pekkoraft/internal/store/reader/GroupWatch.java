@@ -12,18 +12,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the progress of one event group (a Raft group that stores a share of the entities) for all
- * readers on this node, and notifies the readers of new writes.
+ * readers on this node, and notifies the readers of new writes. A reader runs one query. It has a
+ * {@link FeedCursor} in this group for each of its feeds, which are sequences of entries such as
+ * all events with one tag. A cursor is <em>live</em> if its query keeps waiting for new entries.
  *
  * <p>If each live query polled the group, even idle queries would cause load. Instead, while the
  * node has live readers, this class keeps a <em>watch</em> pending: a long-poll request that the
  * group's writer (the actor on the leader's node that handles the group's requests) holds until the
- * next write. For a feed that has not changed, the response only advances the group's
- * <em>watermark</em>, the offset at or below which the group will commit no further write. A feed
- * is the sequence of entries that a query reads, such as all events with one tag.
+ * next write, or for a limited time. For a feed that has not changed, the response only advances
+ * the group's <em>watermark</em>, the offset (a position in the order of all writes) at or below
+ * which the group will commit no further write.
  *
- * <p>The watch lists the feeds of the live cursors as <em>subscriptions</em>. The writer then
- * responds only after a write to one of these feeds, and includes the new entries in its response.
- * An event therefore costs one request, and only on the nodes that read the event.
+ * <p>The watch lists the feeds of the live cursors as <em>subscriptions</em>. Only a write to one
+ * of these feeds then ends the wait, and the response can include the new entries. An event
+ * therefore usually costs one request, and only on the nodes that read the event.
  *
  * <p>A node may have too many live cursors to list them all in each request. The writer then
  * responds after any write, and reports the <em>topics</em> of the write (hashes of its tags,
@@ -96,9 +98,10 @@ final class GroupWatch {
   private @Nullable Watch subscribing;
 
   /**
-   * True if a live cursor was added after {@link #subscribing} was sent, and that watch would not
-   * report the writes to the new cursor's feed. That watch is then <em>superseded</em>: further
-   * watches are sent without waiting for its response.
+   * True if a live cursor was added after {@link #subscribing} was sent, and that watch waits only
+   * for writes to its subscribed feeds, so that it could miss a write to the new cursor's feed.
+   * That watch is then <em>superseded</em>: further watches are sent without waiting for its
+   * response.
    */
   private boolean isSuperseded;
 
@@ -286,8 +289,8 @@ final class GroupWatch {
       cursor.changedUpTo(progress.lastOffset());
       woken.add(cursor.reader);
     }
-    // Neither value ever has to decrease, because what a replaced writer has reported remains
-    // valid.
+    // Keep the highest values, because responses may arrive out of order. The values from a writer
+    // that has since been replaced remain valid.
     lastOffset = Math.max(lastOffset, progress.lastOffset());
     watermark = Math.max(watermark, progress.watermark());
     // Hand over all pages before advancing any reader. Otherwise a reader with several feeds would

@@ -35,9 +35,10 @@ public final class NodeReaders {
   private static final Logger LOG = LoggerFactory.getLogger(NodeReaders.class);
 
   /**
-   * The number of concurrent fetches that is divided among the event groups, although each group is
-   * allowed at least {@link #MIN_FETCHES_PER_GROUP}. Each group has its own share so that a group
-   * without a quorum cannot block the fetches from the other groups.
+   * The number of concurrent fetches (requests for a page of entries) that is divided among the
+   * event groups, although each group is allowed at least {@link #MIN_FETCHES_PER_GROUP}. Each
+   * group has its own share so that a group without a quorum cannot block the fetches from the
+   * other groups.
    */
   private static final int MAX_FETCHES = 16;
 
@@ -111,13 +112,15 @@ public final class NodeReaders {
    * Opens a reader for a projection. Unlike an ordinary reader, it also delivers deleted events
    * that the store has retained because a projection has not processed them yet.
    *
-   * @param removedTo for each feed (such as one tag) that the query reads, the offset up to which
-   *     the projection ignores entities that were removed as a whole (see {@link
+   * @param removedTo an offset for each feed (such as one tag) that the query reads. The reader
+   *     omits the events of an entity if an operator deleted the whole entity at or before that
+   *     offset, and reports no gap for them (see {@link
    *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}). The offset is 0 for a feed that
    *     is not in the map
-   * @param onGap called when the reader finds a gap, which means that deleted events were removed
-   *     from the store before the reader read them. The reader delivers no further entry until the
-   *     returned stage completes, and fails if the stage fails. The callback must not block
+   * @param onGap called when the reader finds a gap, which means that deleted events were
+   *     physically removed from the store before the reader read them. The reader delivers no
+   *     further entry until the returned stage completes, and fails if the stage fails. The
+   *     callback must not block
    */
   public FeedReader openForProjection(
       FeedQuery query,

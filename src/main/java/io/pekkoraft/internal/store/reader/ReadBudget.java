@@ -43,18 +43,18 @@ final class ReadBudget {
 
   /**
    * Returns the size limit, in bytes, of a chunk of entries that a consumer receives at a time,
-   * given the number of open readers. A delivered chunk no longer counts toward the budget, so
-   * chunks shrink as the number of readers grows. With few readers the chunks are large, because
-   * each chunk is a separate task of the {@link ReaderHost}, which has to wait for a thread that
-   * also serves writes.
+   * given the number of open readers. Each consumer may hold a chunk, and a delivered chunk no
+   * longer counts toward the budget. To limit this uncounted memory, chunks shrink as the number of
+   * readers grows. With few readers the chunks are large, because each chunk is a separate task of
+   * the {@link ReaderHost}, which has to wait for a thread that also serves writes.
    */
   long chunkBytes(int readers) {
     return Math.max(MIN_CHUNK_BYTES, Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / 8 / readers));
   }
 
   /**
-   * Returns true if enough of the budget is free for a cursor to fetch more entries before its
-   * buffer is empty.
+   * Returns true if enough of the budget is free for a {@link FeedCursor} to fetch more entries
+   * before its buffer is empty.
    */
   boolean isAmple() {
     return bufferedBytes < maxBufferedBytes / 2;

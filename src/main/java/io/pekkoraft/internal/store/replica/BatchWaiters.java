@@ -7,9 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Tracks the readers of a {@link Replica} that are waiting for a batch to be written to the
- * replica's database. A peer only queues a batch when it applies it, so the batch becomes readable
- * slightly later. This class is thread-safe.
+ * Tracks the readers of a {@link Replica} that are waiting for a batch (a numbered, atomic set of
+ * puts and deletes) to be <em>stored</em>, that is, written to the replica's database. When the
+ * replica's Raft peer applies a batch, it only puts the batch into a queue, so the batch becomes
+ * readable slightly later. This class is thread-safe.
  */
 final class BatchWaiters {
   private final Executor readers;
@@ -49,7 +50,7 @@ final class BatchWaiters {
   }
 
   /**
-   * Records that {@code batch} is now the last batch that new read handles include, and completes
+   * Records that {@code batch} is now the last stored batch, which new reads can see, and completes
    * the futures that were waiting for this batch or an earlier one.
    */
   void stored(long batch) {

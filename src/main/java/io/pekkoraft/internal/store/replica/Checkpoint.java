@@ -15,11 +15,11 @@ import java.util.Optional;
  * one batch (an atomic, numbered set of puts and deletes). Checkpoints are used to transfer a whole
  * database, both to copy a replica to another node and to make a backup.
  *
- * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. The
- * checkpoint and its replica can later have files with the same name but different content, and
- * RocksDB opens a table file without noticing a flipped bit.
+ * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. First, a
+ * file's name does not identify its content: the replica can later have a different file with the
+ * same name. Second, RocksDB opens a table file without noticing a flipped bit.
  *
- * @param group the name of the event group
+ * @param group the name of the Raft group to which the replica belongs
  * @param peer the peer whose replica holds the checkpoint
  * @param id an id that is unique among the checkpoints of that peer
  * @param replica the replica's metadata record in the checkpoint's files, which identifies the last
@@ -89,8 +89,9 @@ public record Checkpoint(
   }
 
   /**
-   * Durably deletes the directory of a checkpoint or of an unfinished copy. The manifest is deleted
-   * first, so that a crash cannot leave a valid manifest whose files are missing.
+   * Durably deletes the directory of a checkpoint, or of an {@link UnfinishedCopy} that receives a
+   * checkpoint from another node. The manifest is deleted first, so that a crash cannot leave a
+   * valid manifest whose files are missing.
    */
   static void deleteDirectory(StoreFiles disk, Path directory) {
     if (!disk.list(directory).isEmpty()) {

@@ -14,14 +14,15 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Records that a node has a pending erasure for data outside the live databases of its replicas. An
- * erasure rewrites the node's files so that they no longer contain the bytes of deleted data.
+ * Records that a node has a pending erasure for data outside the databases that its replicas
+ * currently use. An erasure rewrites the node's files so that they no longer contain the bytes of
+ * deleted data.
  *
  * <p>A replica normally records a pending erasure inside its database (see {@link ErasureMark}).
  * That record is lost when the database is removed, replaced by a copy from another node, or moved
- * to the {@link Quarantine}. However, the payloads can remain in the Raft write-ahead log, in
- * {@link Checkpoint}s or in the quarantine, which holds damaged databases. The replica does not
- * apply later deletions to those files. The same holds for the files that have been received for an
+ * to the {@link Quarantine}, which holds damaged databases. However, the database's data can remain
+ * in the Raft write-ahead log, in {@link Checkpoint}s or in the quarantine, and it stays there even
+ * if the group later deletes that data. The same holds for the files that have been received for an
  * {@link UnfinishedCopy}. In each of these cases this class therefore creates a <em>marker
  * file</em>, which stays until an erasure pass (one run of the erasure over all files of the node)
  * has completed.

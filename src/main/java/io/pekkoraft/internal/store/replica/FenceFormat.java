@@ -13,10 +13,11 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * The Raft snapshot format of an event group (a Raft group that stores a share of the entities). A
- * snapshot contains only the {@link Fence}, which identifies the last applied batch, because the
- * data itself is in the replica's database. Reading a snapshot checks that the database contains
- * all batches up to that fence, and fails if the database is behind.
+ * The Raft snapshot format of an event group (a Raft group that stores a share of the entities).
+ * The group replicates its data as numbered batches of puts and deletes. A snapshot contains only
+ * the {@link Fence}, which identifies the last applied batch, because the data itself is in the
+ * replica's database. Reading a snapshot checks that the database contains all batches up to that
+ * batch, and fails if the database is behind.
  */
 public final class FenceFormat implements SnapshotFormat<Fence> {
   private static final byte[] MAGIC = "pekko-raft checkpoint 1".getBytes(UTF_8);

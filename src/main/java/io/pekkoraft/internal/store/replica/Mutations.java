@@ -18,8 +18,9 @@ import java.util.function.Consumer;
  * The mutations are kept in serialized form, so that a peer can handle a batch without parsing its
  * keys.
  *
- * <p>A batch can contain several writes, and a {@link WriteMarker} marks the end of a write. The
- * serialized form is a sequence of mutations and write markers:
+ * <p>A batch can contain several <em>writes</em>. A write consists of the mutations for one change,
+ * such as appending events to an entity, and a {@link WriteMarker} marks its end. The serialized
+ * form is a sequence of mutations and write markers:
  *
  * <pre>
  *   mutation := key length (4 bytes), value length (4 bytes; -1 for a delete), key, value
@@ -27,7 +28,7 @@ import java.util.function.Consumer;
  *   time     := twice the milliseconds since 1970, plus 1 if the time is trusted (8 bytes)
  * </pre>
  *
- * <p>A time is trusted if the wall clocks of a majority of the nodes that store data agree with it,
+ * A time is trusted if the wall clocks of a majority of the nodes that store data agree with it,
  * within a tolerance, and have not recently jumped (see {@link ClockReading}). A restore to a point
  * in time relies only on trusted times to find the write at which it stops.
  */

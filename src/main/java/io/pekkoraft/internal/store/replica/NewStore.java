@@ -112,7 +112,9 @@ public final class NewStore implements AutoCloseable {
 
   /**
    * Reads consecutive keys and values, starting at {@code from}, until the page has reached {@code
-   * maxBytes}. See {@link PinnedHandle#page}.
+   * maxBytes} or there are no more keys. See {@link PinnedHandle#page}.
+   *
+   * @throws StoreException if the disk fails
    */
   public PinnedHandle.Page page(Bytes from, int maxBytes) {
     var page = new PinnedHandle.PageBuilder(from.toArray(), maxBytes);
@@ -174,9 +176,9 @@ public final class NewStore implements AutoCloseable {
 
   /**
    * Closes the database, and durably moves it into a data directory as the replica of a peer in a
-   * new group. The database keeps its {@link ErasureMark}, so a pending erasure is not forgotten.
-   * The database must be on the same file system as the data directory, because it is moved by
-   * renaming.
+   * new group. The database keeps its {@link ErasureMark}, so the node knows if it still has to
+   * remove deleted data from the files. The database must be on the same file system as the data
+   * directory, because it is moved by renaming.
    */
   public synchronized void adoptAs(Path dataDirectory, String group, PeerId peer, GroupId id) {
     database.replace(stored().at(id, fenceOf(id)).withCopy(false));

@@ -27,9 +27,11 @@ import org.apache.pekko.actor.typed.Extension;
  * The part of the event store that is on this node: the {@code state} directory within the data
  * directory, with one {@link Replica} for each event group that the node hosts. An event group is a
  * Raft group that stores a share of the entities. Its data changes in <em>batches</em>, which are
- * numbered, atomic sets of puts and deletes. Peers, readers and background jobs, such as backups,
- * the scrub (the background check for corrupt data) and the erasure of deleted data, find the local
- * replicas through this extension.
+ * numbered, atomic sets of puts and deletes.
+ *
+ * <p>Peers, readers and background jobs find the local replicas through this extension. The jobs
+ * include backups, the <em>scrub</em>, which checks for corrupt data, and the <em>erasure</em>,
+ * which rewrites the files so that they no longer contain the bytes of deleted data.
  *
  * <p>This class is thread-safe. It needs no lock of its own, because the replicas share only
  * memory, threads and disk space.
@@ -169,7 +171,8 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Deletes the {@code archive-scratch} directory, in which a node of version 0.3.0 may have left
-   * restored data when it was killed. The erasure of deleted data does not cover that directory.
+   * restored data when it was killed. That data may since have been deleted from the event store,
+   * and the erasure does not cover that directory.
    */
   public void deleteFormerScratchSpace() {
     files().delete(directory().resolveSibling("archive-scratch"));
@@ -202,8 +205,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns the replicas that have a directory on disk or an attached peer, sorted by name. This
-   * method blocks.
+   * Returns the replicas that have a directory on disk or on which a peer has been started (see
+   * {@link Replica#isAttached}), sorted by name. This method blocks.
    */
   public List<Replica> replicas() {
     var onDisk =
@@ -233,10 +236,12 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Estimates the work of one full pass of the scrub, in the bytes that count toward the scrub's
-   * rate limit. A pass reads all files once to verify their checksums, and reads the data of each
-   * compared replica, for which each key adds {@link PinnedHandle#KEY_COST}. This method blocks.
+   * rate limit. For each local replica, the estimate includes the size of its files, whose
+   * checksums are verified, and {@code compared} times the cost of reading its data for the
+   * comparison with the group's other replicas. That cost is the uncompressed size, plus {@link
+   * PinnedHandle#KEY_COST} for each key. This method blocks.
    *
-   * @param compared the number of replicas of each group whose data is compared
+   * @param compared the number of replicas in a group, including the local replica
    */
   public long scrubBytes(int compared) {
     return replicas().stream()
@@ -270,9 +275,11 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Durably replaces the saved position of the scrub, from which the scrub resumes after a restart.
-   * If the new position cannot be written, for example because the disk is full, the old position
-   * is deleted. A position can contain a key of the data, and that key must not stay on disk after
-   * it has been deleted and erased. This method blocks.
+   * This method blocks.
+   *
+   * <p>A position can contain a key that has since been deleted, and the erasure removes such a key
+   * from the disk by saving the position again. The old position is therefore deleted even if the
+   * new position cannot be written, for example because the disk is full.
    */
   public void saveScrubPosition(byte[] content) {
     try {

@@ -7,16 +7,20 @@ import java.util.List;
 /**
  * Summarizes the deleted data that may still be in the files of a node. Deleting a key only hides
  * its value, so the node must rewrite its files within a deadline (an <em>erasure</em>). The node
- * uses this summary to decide when the next erasure is due. The summary combines the {@link
- * ErasureMark} of each replica with the marker files of {@link DroppedReplicas}.
+ * uses this summary to decide when the next erasure is due.
+ *
+ * <p>The summary combines the {@link ErasureMark} of each replica, which is the time of its oldest
+ * deletion that has not been erased, with the marker files of {@link DroppedReplicas}, which record
+ * such times for data outside the replicas' current databases.
  *
  * @param since the time of the oldest known deletion that has not been erased
  * @param latestMark the latest time in any of the combined erasure marks and marker files. If this
  *     time is in the future, it comes from a wrong or untrusted clock, so the age of at least one
  *     deletion is unknown
- * @param hasDroppedReplica true if the database of a replica was removed, replaced by a copy from
- *     another node, or quarantined. That database may not have applied all deletions of its group,
- *     so the node's files may contain data that the group deleted before {@code since}
+ * @param hasDroppedReplica true if the node has stopped using a database that may not have applied
+ *     all deletions of its group, for example because the replica was removed or replaced by a copy
+ *     from another node. The node's files may then contain data that the group deleted before
+ *     {@code since}
  */
 public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {
   static PendingErasure at(Instant deletion) {

@@ -149,10 +149,10 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Records a batch that the replica is storing. The batch is ignored if it comes from another
-   * replica or from another {@link ReplicaBinding} because the replica's peer has restarted, if it
-   * does not directly follow the last recorded batch, or if {@link #MAX_RECORDED_BYTES} has been
-   * reached.
+   * Records a batch that the replica is storing. The batch is ignored in three cases: it was queued
+   * through a different {@link ReplicaBinding} than the one that opened this handle, as happens
+   * after a restart of the peer; it does not directly follow the last batch that this handle
+   * includes or has recorded; or {@link #MAX_RECORDED_BYTES} has been reached.
    */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source

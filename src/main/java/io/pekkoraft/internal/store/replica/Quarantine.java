@@ -20,12 +20,14 @@ import org.slf4j.LoggerFactory;
  * continues with an empty database. The peer keeps its Raft log and its votes, detects that the
  * empty database lacks the writes that its Raft snapshot covers, and copies the data from another
  * node. The damaged files are not deleted at that point, because the other replicas may be damaged
- * too. They are deleted later, once the group has a quorum of healthy replicas.
+ * too. A background job deletes them once the group has a quorum of healthy replicas and the local
+ * replica has been copied again. If disk space is short, the job does not wait for the copy.
  *
  * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
  * that its data differs from the majority of the replicas. Such a database has valid checksums and
- * may be the correct one. It is therefore kept until it is <em>released</em>, either by an operator
- * or by an erasure, which must remove deleted data from all files of the node.
+ * may be the correct one. It is therefore kept until it is <em>released</em> for deletion, either
+ * by an operator or by an erasure, which must remove the bytes of deleted data from all files of
+ * the node.
  *
  * <p>This class is thread-safe, because it keeps its state in the directories. The methods block,
  * and throw a {@link StorageEngine.Failure} if the disk fails.

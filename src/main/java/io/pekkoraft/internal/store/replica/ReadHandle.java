@@ -20,7 +20,7 @@ public interface ReadHandle {
   Optional<byte[]> get(byte[] key);
 
   /**
-   * Returns the values of several keys, in the same order as {@code keys}. This is cheaper than
+   * Returns the values of several keys, in the same order as {@code keys}. This can be cheaper than
    * calling {@link #get} for each key.
    */
   default List<Optional<byte[]>> multiGet(List<byte[]> keys) {
@@ -67,9 +67,11 @@ public interface ReadHandle {
   }
 
   /**
-   * Reserves memory for a value of the given size that the caller is about to assemble from its
-   * parts. A handle that limits memory throws an exception if the memory is not available now. The
-   * default implementation does nothing.
+   * Reserves memory for a large value that is stored in pieces under several keys, before the
+   * caller reads and joins the pieces. A handle that limits the memory of reads throws an exception
+   * if the memory is not available now. The default implementation does nothing.
+   *
+   * @param bytes the size of the whole value
    */
   default void reserve(long bytes) {}
 }

@@ -220,9 +220,9 @@ public final class Replica implements ReplicaStore {
       var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
-        // No copy is being received, so the copy directory holds at most the manifest of the
-        // checkpoint from which this database was copied. Delete that manifest. The damage may have
-        // come from that checkpoint, so the next copy must not resume from it.
+        // No copy is being received, so the copy directory holds at most the manifest (the file
+        // list) of the checkpoint from which this database was copied. Delete that manifest. The
+        // damage may have come from that checkpoint, so the next copy must not resume from it.
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }
@@ -311,8 +311,8 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Returns the position of the last batch that the peer has applied, or empty unless the peer is
-   * running on this node as a member of a group.
+   * Returns the {@link BatchPosition} of the last batch that the peer has applied, or empty unless
+   * the peer is running on this node as a member of a group.
    */
   public Optional<BatchPosition> position() {
     return binding.flatMap(ReplicaBinding::position);
@@ -520,7 +520,7 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Returns true if the replica's peer was started in the group to which a position belongs. This
+   * Returns true if the replica's peer was started with the group id that a position contains. This
    * method does not block.
    */
   boolean isOfGroup(BatchPosition position) {
@@ -537,9 +537,9 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Deletes the retained batches that the archive (the continuous backup) has stored, unless a
-   * checkpoint still needs them. If {@code archived} has no position for this replica's group, no
-   * batch counts as archived, because the group may be new, for example after a loss of quorum, and
-   * the archive may not have stored any of its batches yet.
+   * checkpoint still needs them. If {@code archived} has no position with this replica's group id,
+   * no batch counts as archived. For example, a group receives a new id when it is recovered after
+   * a loss of quorum, and the archive may not have stored any batch under that id yet.
    */
   void releaseArchived(List<BatchPosition> archived) {
     runLocked(
@@ -561,8 +561,9 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Creates a checkpoint that includes all batches that the peer has applied. The replica retains
-   * the later batches until the checkpoint is deleted. The checkpoint's files survive the removal
-   * of this replica, but are deleted if the replica's database is moved to the quarantine.
+   * the later batches until the checkpoint is deleted, or until they exceed the size limit of
+   * {@link BatchRetention}. The checkpoint's files survive the removal of this replica, but are
+   * deleted if the replica's database is moved to the quarantine.
    */
   public Checkpoint createCheckpoint(Checkpoint.Purpose purpose) {
     var source = binding();
@@ -737,13 +738,13 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Stores batches that the source of a copy has retained since its checkpoint, in the same way as
-   * batches from the Raft log.
+   * Stores the batches that follow a copied checkpoint, which the replica that provided the
+   * checkpoint has retained. The batches are stored in the same way as batches from the Raft log.
    *
    * @return true if the batches were stored, or false if the replica's position is not {@code
    *     after}, in which case nothing is changed
-   * @throws IllegalArgumentException if the running hash of the batches does not match the digest
-   *     of the page
+   * @throws IllegalArgumentException if the running hash of the batches, continued from {@code
+   *     after}, does not match the digest of the page
    */
   public boolean catchUp(BatchPosition after, RetainedBatches.Page page) {
     if (after.after(page.batches()).digest() != page.digest()) {
@@ -905,8 +906,8 @@ public final class Replica implements ReplicaStore {
    * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
    * keeps the old table files, so compacting would only double the disk usage.
    *
-   * @param isUrgent true to compact even if no key has been deleted since the database was opened,
-   *     because it may contain deleted keys from before
+   * @param isUrgent true to also compact if this method has run no compaction since the database
+   *     was opened, because the database may contain keys that were deleted before it was opened
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =
@@ -928,7 +929,8 @@ public final class Replica implements ReplicaStore {
    * the deletions of the new group would never reach it.
    *
    * @param hasMissedData true if the database had fewer batches than the peer's snapshot covers. In
-   *     that case the method fails if the quarantine contains a database of this replica
+   *     that case the method fails if the quarantine contains a database of this replica, because
+   *     that database may hold the last copy of the missing data
    */
   Fence reassign(GroupId newGroup, boolean hasMissedData) {
     var fence =
@@ -968,8 +970,8 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Fails all runs of the peer and all waiting readers, so that they cannot write to or read from
-   * this replica afterwards.
+   * Disconnects the peer and fails the current latch and all waiting readers, so that neither the
+   * peer nor those readers can use this replica afterwards.
    */
   private void detach() {
     checkLocked();

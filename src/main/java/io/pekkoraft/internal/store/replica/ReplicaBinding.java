@@ -47,8 +47,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private volatile boolean stopped;
 
   /**
-   * The last batch of the most recent snapshot that was ahead of the stored data, or 0 if this run
-   * has seen no such snapshot. A copy from another node must reach at least this batch.
+   * The number of the last batch that a snapshot covers, for the most recent snapshot that was
+   * ahead of the stored data, or 0 if this run has seen no such snapshot. A copy from another node
+   * must reach at least this batch.
    */
   private volatile long missedBatch;
 
@@ -187,9 +188,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
    * Returns the reason why the database must be marked as damaged if its data differs from the
    * peer's log, or empty otherwise.
    *
-   * <p>The result is also empty if the peer has not been started. This is the case during a
+   * <p>The result is always empty if {@link #start} has not been called. This is the case during a
    * loss-of-quorum recovery, in which an operator creates a new group from this surviving replica.
-   * The data is then kept, because it may be the last copy.
+   * The database is then not marked as damaged, because it may be the last copy of the data.
    */
   Optional<String> divergence() {
     return divergence.filter(problem -> !group.equals(GroupId.NONE));
@@ -351,8 +352,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Returns the reason why writes must be rejected because the disk of a voter is nearly full, or
-   * empty if writes are allowed. See {@link ReplicaStore#writeRefusal}.
+   * Returns the reason why writes must be rejected because no quorum can be formed without a voter
+   * whose disk is nearly full, or empty if writes are allowed. See {@link
+   * ReplicaStore#writeRefusal}.
    */
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)

@@ -4,9 +4,11 @@ import io.pekkoraft.Command;
 import io.pekkoraft.Query;
 
 /**
- * The requests that the writer of an event group (the actor on the leader's node that validates
- * requests and proposes batches) sends to the group's {@link ReplicaStateMachine}. The response to
- * each request is the group's {@link Fence} after the request.
+ * The requests that the writer of an event group sends to the group's {@link ReplicaStateMachine}.
+ * An event group is a Raft group that stores a share of the entities, and its writer is the actor
+ * on the leader's node that validates the clients' writes and proposes them as numbered batches of
+ * puts and deletes. The response to each request is the group's {@link Fence} after the request:
+ * the Raft state, which contains the current epoch and the number of the last accepted batch.
  */
 public sealed interface ReplicaCommand {
   /**
@@ -14,7 +16,8 @@ public sealed interface ReplicaCommand {
    * are rejected from then on.
    *
    * <p>Send this command only to the peer on the writer's own node. If the command were routed to
-   * the current leader, a writer that has already been replaced could displace the next writer.
+   * the current leader, a writer whose node has lost the leadership could still start an epoch, and
+   * the batches of the new leader's writer would then be rejected.
    */
   record BeginEpoch() implements ReplicaCommand, Command<Fence> {}
 

@@ -11,8 +11,9 @@ import java.util.List;
 
 /**
  * One open database of a replica. The database contains the replica's key-value data, its {@link
- * RetainedBatches}, and its <em>record</em> ({@link StoredReplica}), which identifies the last
- * stored batch. A batch is a numbered, atomic set of puts and deletes from the Raft log.
+ * RetainedBatches} (recent batches that are kept for backups and for copies to other nodes), and
+ * its <em>record</em> ({@link StoredReplica}), which identifies the last stored batch. A batch is a
+ * numbered, atomic set of puts and deletes from the Raft log.
  *
  * <p>The storage engine runs without a write-ahead log, because the Raft log already serves that
  * purpose. A crash therefore loses some of the latest writes, and any write may turn out to be the
@@ -21,9 +22,9 @@ import java.util.List;
  * batch 120. If the record shows batch 110 after the restart, the data is exactly the state after
  * batch 110, and batches 111 to 120 are replayed from the Raft log.
  *
- * <p>The owner of this object must serialize its calls and treat any exception like a crash. The
- * fields can therefore be updated before the write that stores the change. Only {@link #engine} may
- * be used from any thread.
+ * <p>The owner of this object must serialize its calls, except to {@link #engine}, which any thread
+ * may use. After an exception, the owner must discard this object and reopen the database, because
+ * the fields may already reflect a write that has failed.
  */
 final class ReplicaDatabase implements AutoCloseable {
   /**

@@ -26,10 +26,11 @@ public final class ReplicaErasure {
   }
 
   /**
-   * Returns true if the {@link RetainedBatches} (the recent batches that the replica keeps for
-   * backups and copies) still contain a write from before this erasure started. Such a write may
-   * also contain the deleted data. Discarding the write would leave a gap in the archive (the
-   * continuous backup), so the erasure waits until the write is no longer retained.
+   * Returns true if the {@link RetainedBatches} (the recent batches of puts and deletes that the
+   * replica keeps for backups and copies) still contain a write from before this erasure started.
+   * Such a write may contain the data that has since been deleted. The archive (the continuous
+   * backup) may not have stored the write yet, so the erasure waits until the write is no longer
+   * retained.
    */
   public boolean hasRetainedWrites() {
     return liveDatabase.inspect(this::hasRetainedWrites).orElse(false);

@@ -44,8 +44,8 @@ public interface ReplicaStore {
   /**
    * Returns the reason why the group's writer (the actor that serves requests on the leader's node)
    * must reject all writes except deletions, or empty if writes are allowed. Writes are rejected
-   * when the disk of this replica, or of a voter that a quorum needs, is nearly full. This method
-   * does not block.
+   * while no quorum can be formed without a voter whose disk is nearly full. This method does not
+   * block.
    */
   Optional<String> writeRefusal();
 

@@ -17,8 +17,9 @@ import java.util.stream.LongStream;
  * <p>The replica's data reflects only the latest state, and the Raft log is compacted frequently.
  * However, the archive (the continuous backup) needs every change, and the receiver of a {@link
  * Checkpoint} (a copy of the database's files) needs the changes after the checkpoint in order to
- * catch up. A batch is therefore also stored here, in the same atomic write as its data, and is
- * kept until no reader needs it. {@link BatchRetention} decides which batches are needed.
+ * catch up. While such a reader exists, each batch is therefore also stored here, in the same
+ * atomic write as its data. A batch is kept until no reader needs it, or until the retained batches
+ * exceed a size limit. {@link BatchRetention} makes these decisions.
  *
  * <p>For example, suppose that the archive ends with batch 900, a checkpoint was created at batch
  * 880, and the replica is at batch 930. Batches 881 to 930 are then retained. When the checkpoint
@@ -30,8 +31,9 @@ import java.util.stream.LongStream;
  *   batch number (8 bytes)  ->  digest after the batch (8 bytes), offset (8 bytes), mutations
  * </pre>
  *
- * <p>The offset is the total size of all earlier values, so the size of all retained batches can be
- * computed from the first and the last batch. This class is not thread-safe.
+ * The digest is the running hash of the group's batches. The offset is a running total of the sizes
+ * of the earlier values, so the size of all retained batches can be computed from the first and the
+ * last batch. This class is not thread-safe.
  */
 public final class RetainedBatches {
   private static final int HEADER_BYTES = 2 * Long.BYTES;
@@ -144,9 +146,9 @@ public final class RetainedBatches {
   }
 
   /**
-   * Returns true if a retained batch up to and including {@code batch} contains a write marker,
-   * which marks the end of one write. Such a batch may contain the payload of an event or other
-   * application data.
+   * Returns true if a retained batch up to and including {@code batch} contains a {@link
+   * Mutations.WriteMarker}, which marks the end of one of the application's writes within a batch.
+   * Such a batch may contain the payload of an event or other application data.
    */
   static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var writeMarkers = new ArrayList<Mutations.WriteMarker>();

@@ -76,8 +76,8 @@ public record StoredReplica(
     for (var id : ReplicaDirectory.list(files, store, Map::entry)) {
       var directory =
           new ReplicaDirectory(files, store, id.getKey(), id.getValue(), SystemClock.JDK);
-      // Skip a database without its initial files, which a process can leave if it is killed while
-      // creating the database.
+      // Skip a database directory that has neither the file CURRENT nor a table file. A process can
+      // leave such a directory if it is killed while creating the database.
       var live = directory.live().map(directory::databasePath).filter(it -> hasData(files, it));
       if (live.isPresent()) {
         try (var engine = files.openReadOnly(live.get())) {

@@ -32,8 +32,8 @@ public final class TableLoader implements AutoCloseable {
 
   /**
    * The table file that is being built for each group, keyed by group name. Several files can be
-   * open at once, because a restore into a different set of groups divides each page among several
-   * groups.
+   * open at once, because a restore into a different set of groups than that of the backup divides
+   * each page of the backup among several groups.
    */
   private final Map<String, OpenTable> open = new TreeMap<>();
 

@@ -77,7 +77,7 @@ final class EmptyRanges {
 
   /**
    * A key range that is watched, and possibly proven to be empty. A put into the range shrinks it
-   * to the part that comes before the new key, in the direction of the scan that created the range.
+   * to the part that comes before the new key, in the scan direction of its {@link Span}.
    */
   static final class Range {
     private Span span;
@@ -114,8 +114,8 @@ final class EmptyRanges {
   }
 
   /**
-   * Forgets all ranges. Must be called before a write whose keys are not reported individually,
-   * such as the ingestion of a table file.
+   * Forgets all ranges. A write whose keys are not reported individually, such as the ingestion of
+   * a table file, must call this method after {@link #beginWrite} and before it adds its keys.
    */
   synchronized void clear() {
     ranges.clear();
@@ -211,9 +211,11 @@ final class EmptyRanges {
 
   /**
    * Merges the two adjacent proven ranges that precede a newly proven range, if they exist. Without
-   * merging, a growing run of tombstones would become a long chain of ranges. The newest range is
-   * not merged, because a merged range takes the newer of its two proofs. A scan whose snapshot is
-   * slightly older than the newest proof could then not skip any part of the merged range.
+   * merging, a growing run of tombstones would become a long chain of ranges.
+   *
+   * <p>A merged range can be skipped only by scans whose snapshot is at least as new as both
+   * proofs. The newly proven range is therefore left separate, so that a scan with a slightly older
+   * snapshot can still skip the older ranges.
    */
   private void joinPredecessors(Range newest) {
     var second = provenPredecessor(newest);

@@ -220,9 +220,9 @@ public final class LocalFiles implements StoreFiles {
   }
 
   /**
-   * Creates the RocksDB options for a new database, and loads the native library if necessary. This
-   * method is synchronized with {@link #close}, because options that refer to closed native memory
-   * would crash the JVM.
+   * Creates the RocksDB options for a database that is being opened, and loads the native library
+   * if necessary. This method is synchronized with {@link #close}, because options that refer to
+   * closed native memory would crash the JVM.
    */
   synchronized RocksOptions newOptions(boolean isWritable) {
     requireOpen();

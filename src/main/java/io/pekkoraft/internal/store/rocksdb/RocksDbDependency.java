@@ -54,8 +54,8 @@ public final class RocksDbDependency {
 
   /**
    * Throws an {@code IllegalStateException} unless the version is 11.8 or a later 11.x. Later major
-   * versions are rejected because they remove deprecated methods. The event store might not call
-   * such a method until much later, for example during a repair.
+   * versions are rejected because they remove deprecated methods. Without this check, a missing
+   * method might cause a failure only long after the start, for example during a repair.
    *
    * @param version the RocksDB version, such as {@code 11.8.1}
    */

@@ -59,7 +59,7 @@ final class RocksOptions implements AutoCloseable {
 
   /**
    * The options for writes. RocksDB's own write-ahead log is disabled, because the Raft log keeps
-   * each batch until the batch has been flushed.
+   * each write until the database has flushed it.
    */
   final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
 
@@ -108,8 +108,8 @@ final class RocksOptions implements AutoCloseable {
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
     // Enable insert hints, so that each insert into the write buffer starts its search at the
-    // previous insert with the same first four bytes. In the event store's keys, these bytes are
-    // the key space, the kind of key, and the Pekko slice of the entity.
+    // previous insert with the same first four bytes. In the keys of an entity, these bytes are the
+    // key space, the kind of key, and the Pekko slice of the entity.
     var hints = new Properties();
     hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.4");
     database =
@@ -154,8 +154,9 @@ final class RocksOptions implements AutoCloseable {
             .setTableCacheNumshardbits(4)
             .setSkipStatsUpdateOnDbOpen(true)
             .setMaxManifestFileSize(MANIFEST_BYTES)
-            // Log only warnings and errors. At level INFO, RocksDB writes keys to its log file,
-            // from which the erasure of deleted data would not remove them.
+            // Log only warnings and errors. At level INFO, RocksDB writes keys to its log file. A
+            // key can contain application data, which would remain in that file after the key has
+            // been deleted and erased from the database's files.
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setMaxLogFileSize(MIB)
             .setKeepLogFileNum(3)

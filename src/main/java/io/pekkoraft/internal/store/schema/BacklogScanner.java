@@ -19,14 +19,15 @@ import java.util.stream.Stream;
 
 /**
  * Finds the backlog of a projection in one event group (a Raft group that stores a share of the
- * entities): the entries that the projection has not processed yet. A projection reads
- * <em>feeds</em>, such as all events with one tag, and has a <em>position</em> in each feed, which
- * is the offset up to which it has processed the feed. For each position, this class searches the
- * feed's index for the first and the last entry after that offset.
+ * entities): the entries that the projection has not processed yet. Each entry, such as an event,
+ * has an <em>offset</em>, which is its place in the order of all writes to the event store. A
+ * projection reads <em>feeds</em>, such as all events with one tag, and has a <em>position</em> in
+ * each feed, which is the offset up to which it has processed the feed. For each position, this
+ * class searches the feed's index for the first and the last entry after that offset.
  *
- * <p>The search reads the index keys without checking whether their events are deleted. A deleted
- * event therefore counts until its keys have been removed by a sweep, the background removal of
- * deleted keys. This is intended, because the projection may still receive the event until then.
+ * <p>The search reads the index keys without checking whether their events are deleted. A deletion
+ * at first only hides an event, and the event counts until a background task has removed its keys.
+ * This is intended, because the projection may still receive the event until then.
  */
 final class BacklogScanner {
   /**

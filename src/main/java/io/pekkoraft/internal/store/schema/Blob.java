@@ -41,8 +41,9 @@ public record Blob(Payload inline, int slice, long number, int pieces) {
   }
 
   /**
-   * Returns a blob that only identifies the keys of some pieces. The pieces may have any size and
-   * are read individually, so {@link #load} must not be used to join them.
+   * Returns a blob that only identifies the keys of some pieces, for a caller that writes and reads
+   * each piece separately. These pieces may have any size. They must not be joined with {@link
+   * #load}, which assumes that all pieces but the last have {@link #PIECE_BYTES} bytes.
    */
   public static Blob ofPieces(int slice, long number, int pieces) {
     return new Blob(new Payload(0, "", Bytes.EMPTY), slice, number, pieces);

@@ -25,25 +25,26 @@ import java.util.function.Predicate;
 
 /**
  * Builds and reads <em>deletion marks</em>, which let a projection detect that events were removed
- * before it processed them (a <em>gap</em>).
+ * before it processed them (a <em>gap</em>). An instance collects the marks for the events of one
+ * persistence id, and the static methods access the stored marks.
  *
  * <p>A deletion first only hides events, and a <em>sweep</em> removes their keys, often later in
- * the background. The sweep records the highest removed offset for each slice and {@link
- * FeedTopic}, such as a tag or an entity type. For example, if the mark for a tag has offset 80, a
- * projection that has processed that tag only up to offset 50 has a gap. A mark contains only the
- * hash of its topic, because a tag may identify a person. An instance of this class collects the
- * marks for the events of one persistence id, and the static methods access the stored marks.
+ * the background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
+ * records the highest offset among the removed events. An event's offset is its position in the
+ * order of all writes. For example, if the mark for a tag has offset 80, a projection that has
+ * processed that tag only up to offset 50 has a gap. A mark contains only the hash of its topic,
+ * because a tag may identify a person.
  *
- * <p>Each mark is stored under two keys. Readers use {@link Keys#sweptEvent}, which is ordered by
- * topic and offset, so that a single seek can check a page of a feed (the entries that one query
- * reads) for gaps. The other key, {@link Keys#deletionMark}, lets the next sweep in the slice find
- * and replace the mark. If two ids of a slice are swept at the same time, both sweeps replace the
- * same old mark, and neither sees the other's new mark. An extra key of the first kind is then left
- * over. That is harmless, because the key still describes an event that was removed.
+ * <p>Each mark is stored under two keys. Queries use {@link Keys#sweptEvent}, which is ordered by
+ * topic and offset, so that they can seek directly to the marks above their own offset. The other
+ * key, {@link Keys#deletionMark}, lets the next sweep in the slice find the mark and replace both
+ * of its keys. If two ids of a slice are swept at the same time, neither sweep sees the other's new
+ * mark, so both new {@code sweptEvent} keys remain. The extra key is harmless, because it still
+ * describes an event that was removed.
  *
- * <p>If a whole entity is deleted by the command {@code delete-entity} or {@code erase} (an {@link
- * EntityRemoval}), its events are recorded in {@link RemovalMarks} instead. {@link #hasGap} and
- * {@link #find} check both kinds of marks.
+ * <p>The events of an {@link EntityRemoval}, such as the command {@code delete-entity} performs,
+ * are recorded in {@link RemovalMarks} instead. {@link #hasGap} and {@link #find} check both kinds
+ * of marks.
  */
 final class DeletionMarks {
   /**

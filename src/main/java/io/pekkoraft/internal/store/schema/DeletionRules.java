@@ -63,8 +63,8 @@ final class DeletionRules {
 
   /**
    * The id's stored {@link EntityRemoval}s, followed by the one that this request adds, if any. A
-   * removal is a deletion of the whole entity after which new projections must ignore all its
-   * events.
+   * <em>removal</em> is a special kind of deletion: it deletes the whole entity, and projections
+   * that start later ignore all the entity's events.
    */
   private final List<EntityRemoval> removals;
 
@@ -81,7 +81,8 @@ final class DeletionRules {
   private EntityHead head;
 
   /**
-   * The deleted events that projections still need. Null until {@link #holds()} is first called.
+   * Determines which deleted events must be retained for projections. Null until {@link #holds()}
+   * is first called.
    */
   private @Nullable DeletionHolds holds;
 
@@ -122,10 +123,10 @@ final class DeletionRules {
   RequestDecision<?> prune(Prune request) {
     var snapshots = request.snapshots();
     if (RepairFence.isOutdated(request, handle)) {
-      // The sender read the entity before its last repair, whose offset RepairFence stores.
-      // Deleting the newest snapshot counts as a repair, so the request may be the retry of an
-      // attempt that has succeeded. Accept it only in that case, in which the selected snapshots
-      // are gone.
+      // The entity was repaired after the sender read it (see RepairFence), which is normally a
+      // conflict. However, a Prune request that deletes the newest snapshot counts as a repair
+      // itself, so this request may be the retry of an attempt that has succeeded. Report success
+      // if the request selects snapshots and they are all gone.
       requireUnchanged(
           snapshots.isPresent() && !SnapshotRules.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
@@ -140,10 +141,10 @@ final class DeletionRules {
   }
 
   /**
-   * Decides the deletion of snapshots for a {@code Prune} request. Only the deletion of the newest
-   * snapshot changes what the entity recovers. Only that case therefore raises the {@link
-   * RepairFence}, which rejects later snapshots and deletions from an actor that has recovered
-   * before this request.
+   * Decides the deletion of snapshots for a {@code Prune} request. If the newest snapshot is
+   * deleted, the entity will recover from different data. Only in that case, the request raises the
+   * {@link RepairFence}, so that an actor that recovered before this request can no longer save
+   * snapshots or delete data.
    */
   private RequestDecision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
     var deletion = SnapshotRules.delete(new DeleteSnapshots(id, criteria), handle);
@@ -190,7 +191,8 @@ final class DeletionRules {
 
   /**
    * Returns the names of the projections that have not yet processed the deletion of the id's
-   * durable state.
+   * durable state. The list is empty if the state is not deleted, or if the deletion no longer
+   * waits for projections (see {@link DeletionHolds#expiredTo}).
    */
   private List<String> readersOfTombstone() {
     return DurableStateRules.find(id, head, handle)
@@ -240,9 +242,10 @@ final class DeletionRules {
       }
       write(change);
       if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
-        // Raise the repair fence too, so that snapshots from an actor that has recovered before
-        // this deletion are rejected. The tombstone rejects only snapshots with a lower sequence
-        // number than its own, and the actor may have reached that number.
+        // Raise the repair fence too, so that an actor that recovered before this deletion cannot
+        // save a snapshot. The tombstone alone is not enough: it rejects only snapshots whose
+        // sequence number is below its own, and the actor's sequence number may have reached that
+        // of the tombstone.
         RepairFence.raise(keys, change);
       }
       return head.highest();
@@ -357,10 +360,10 @@ final class DeletionRules {
 
   private boolean collectEvent(byte[] key, byte[] value) {
     var event = EventRules.Stored.decode(value);
-    // Find the offset of the write that deleted the event, which determines how long the event is
-    // retained for projections. If no earlier deletion covers the event, the current request is
-    // deleting it. That request has no offset yet, so use the maximum offset, which follows all
-    // others.
+    // Find the offset of the write that deleted the event (the write's position in the order of all
+    // writes), which determines how long the event is retained for projections. If no earlier
+    // deletion covers the event, the current request is deleting it. That request has no offset
+    // yet, so use the maximum offset, which follows all others.
     var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
     if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
       kept = Optional.of(event);

@@ -22,8 +22,9 @@ import org.apache.pekko.Done;
  */
 final class DurableStateRules {
   /**
-   * The write id of revisions that no actor has written, such as the tombstone left by the deletion
-   * of a whole entity.
+   * The write id of administrative writes, such as the tombstone left by the deletion of a whole
+   * entity. A write id is stored with each revision, and normally identifies the write, so that a
+   * retry can be recognized.
    */
   static final long ADMIN_WRITE_ID = StateRecord.ADMIN_WRITE_ID;
 
@@ -115,8 +116,8 @@ final class DurableStateRules {
     var persistenceId = request.persistenceId();
     var state = request.state();
     var old = read(persistenceId, head, handle);
-    // Each write has its own write id. If the stored revision has the same id, this request is a
-    // retry after a lost reply, and succeeds without a change.
+    // If the stored revision has the same number and write id, this request is a retry after a lost
+    // reply, and succeeds without a change.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
@@ -138,8 +139,9 @@ final class DurableStateRules {
       // each index, at the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
-      // A migration from another store, which is recognized by its imported offset, also copies the
-      // tombstones of deleted entities. Such a tombstone must not mark the entity as existing.
+      // A migration from another store also copies the tombstones of deleted entities. Such a
+      // tombstone must not mark the entity as existing. Only the requests of a migration have an
+      // imported offset.
       var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
       var next = isCopiedTombstone ? head : head.existing();
       change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));

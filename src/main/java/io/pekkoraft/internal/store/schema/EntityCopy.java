@@ -18,8 +18,9 @@ import java.util.Optional;
  * earlier time, for example to restore an entity that was deleted by mistake.
  *
  * <p>The caller fills the copy from a single thread, with {@link #addFrom} or {@link #add}. After
- * that, any thread may read it. The keys of the pieces of large payloads do not contain a
- * persistence id, so the copy includes the pieces of all entities in the same slice.
+ * that, any thread may read it. A large payload is stored in pieces (see {@link Blob}) whose keys
+ * contain a slice but no persistence id. The copy therefore includes the pieces of all entities in
+ * the same slice.
  */
 public final class EntityCopy {
   private final String id;

@@ -20,12 +20,14 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  * @param highest the highest sequence number that has been used
  * @param deletedTo the events up to this sequence number are deleted
  * @param sweptTo the keys of the events up to this sequence number have been removed
- * @param erasedAt the sequence number that the last deletion of the whole entity has consumed, or
- *     0. Snapshots with a lower number are deleted
- * @param firstOffset the offset of the id's entry in {@link FeedIndex#IDS}, or 0 if the id has no
- *     entry there
- * @param revision the revision of the durable state or of its tombstone, or 0
- * @param exists whether anything has been written since the whole entity was last deleted
+ * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
+ *     deletion uses up a sequence number, as an event does. Snapshots with a lower number are
+ *     deleted
+ * @param firstOffset the offset (the position in the order of all writes) of the id's entry in
+ *     {@link FeedIndex#IDS}, or 0 if the id has no entry there
+ * @param revision the revision of the durable state or of its deletion, or 0
+ * @param exists true if the entity has been written, and has not been deleted as a whole since. A
+ *     deletion that keeps the durable state leaves this flag true
  * @param mayHaveSnapshots false if no snapshot has been saved since the whole entity was last
  *     deleted. Loading a snapshot then needs no seek
  */
@@ -46,9 +48,11 @@ public record EntityHead(
   }
 
   /**
-   * Works like {@link #read}, but throws a {@link MissingData} error if the id has data but no head
-   * record. Such an id would otherwise be treated as new, and its next write would overwrite the
-   * data. The check uses only point lookups, which RocksDB's Bloom filters make cheap.
+   * Works like {@link #read}, but throws a {@link MissingData} error if the id has no head record
+   * although it has a durable state or an event with sequence number 1. Such an id would otherwise
+   * be treated as new, and its next write would overwrite the data. An event of an unfinished write
+   * (see {@link StagedKeys}) does not count. The check uses only point lookups, which RocksDB's
+   * Bloom filters make cheap.
    */
   static EntityHead require(ReadHandle handle, String persistenceId) {
     var head = read(handle, persistenceId);

@@ -44,8 +44,8 @@ final class EntityInspection {
    * Returns a string that changes when the entity gets a new event, newest snapshot or durable
    * state, or is repaired (see {@link RepairFence}). An operator can reset the sequence number of a
    * deleted entity to 0, so an old and a new history may reach the same number. To distinguish
-   * them, the string includes the offset of the entity's first event or of its last repair,
-   * whichever is later.
+   * them, the string includes the offset (the position in the order of all writes) of the entity's
+   * first event or of its last repair, whichever is later.
    */
   String version() {
     var snapshot =

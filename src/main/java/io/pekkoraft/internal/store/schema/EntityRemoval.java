@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The record of a <em>removal</em>, which is the deletion of a whole entity by the command {@code
- * delete-entity} or {@code erase}. Deleted events are at first only hidden, and a background
+ * The record of a <em>removal</em>, which is a deletion of a whole entity after which new
+ * projections ignore the entity. The commands {@code delete-entity} and {@code erase}, for example,
+ * delete an entity in this way. Deleted events are at first only hidden, and a background
  * <em>sweep</em> drops their keys later. The record is stored until all the entity's events have
  * been swept.
  *
@@ -26,7 +27,8 @@ import java.util.Optional;
  *     DeletionMarks}
  * @param tombstone the sequence number that the removal has consumed, which is above those of all
  *     the entity's events
- * @param at the offset of the write that removed the entity, or {@link #UNWRITTEN}
+ * @param at the offset of the write that removed the entity, which is the write's position in the
+ *     order of all writes, or {@link #UNWRITTEN}
  */
 record EntityRemoval(long after, long tombstone, long at) {
   /**

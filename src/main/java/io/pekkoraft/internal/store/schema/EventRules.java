@@ -145,10 +145,10 @@ final class EventRules {
   }
 
   /**
-   * Decides an append that may need several batches. The size of the events is measured and checked
-   * now, on the calling thread, so that the group's writer (the actor on the leader's node that
-   * proposes the group's writes) can defer encoding each event until it proposes the batch that
-   * contains the event.
+   * Decides an append that may be too large for one batch (one Raft command). The size of the
+   * events is measured and checked now, on the calling thread. The group's writer (the actor on the
+   * leader's node that proposes the group's writes) can therefore defer encoding each event until
+   * it proposes the batch that contains the event.
    */
   static RequestDecision<Done> appendLarge(Append request, EntityHead head) {
     var id = request.persistenceId();

@@ -24,8 +24,8 @@ public enum FeedIndex {
   STATES_BY_TYPE('D'),
   STATES_BY_TAG('C'),
   /**
-   * The index of persistence ids. Each id has one entry, at the offset of its first event. The name
-   * is empty, apart from the prefix of the id's namespace.
+   * The index of persistence ids. An id gets one entry, at the offset of its first event. The name
+   * in the index key is empty, apart from the prefix of the id's {@link Namespace} (its tenant).
    */
   IDS('I');
 
@@ -69,7 +69,8 @@ public enum FeedIndex {
 
   /**
    * Returns the index name for the entity type of an id, qualified with the id's namespace. The
-   * entity type is empty if the id contains no separator.
+   * entity type is the part of the id before the first {@code |}, and is empty if the id has no
+   * {@code |}.
    */
   public static String typeOf(String persistenceId) {
     return name(persistenceId, PersistenceIds.typeOf(Namespace.local(persistenceId)));

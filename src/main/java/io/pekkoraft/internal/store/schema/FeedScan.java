@@ -21,9 +21,10 @@ import java.util.TreeMap;
 
 /**
  * Reads one page of a feed from an event group (a Raft group that stores a share of the event
- * store's entities), to answer a {@link Fetch}. A <em>feed</em> is the ordered sequence of entries
- * that one query reads, such as all events with one tag. The scan first collects references from a
- * range of the feed's index, and then loads the records that they refer to.
+ * store's entities), to answer a {@link Fetch}. A <em>feed</em> is the sequence of entries that one
+ * query reads, such as all events with one tag. The entries are sorted by <em>offset</em>, which is
+ * their position in the order of all writes. The scan first collects references from a range of the
+ * feed's index, and then loads the records that they refer to.
  *
  * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
  * after that offset. Every limit in this class therefore shortens the page by lowering {@code
@@ -32,7 +33,8 @@ import java.util.TreeMap;
  *
  * <p>The index may also have entries for <em>hidden</em> events, which this reader must not see
  * (see {@link #isHidden}). An id with hidden events has a <em>mark</em>, which is a key that
- * records an unfinished write or deletion (see {@link Keys}).
+ * records that a write of the id is unfinished, or that deleted events of the id still have keys
+ * (see {@link Keys}).
  */
 final class FeedScan {
   /**
@@ -328,9 +330,9 @@ final class FeedScan {
       return Optional.of(
           Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
-    // A missing record is an error only if the event should be visible. A deletion finds an event's
-    // index entries through the event's record, so if the record was already missing at that time,
-    // the entries remain.
+    // A missing record is an error only if the event is neither hidden nor deleted. A deleted event
+    // can have index entries but no record: the deletion finds the entries through the record, so
+    // it leaves them behind if the record is already missing.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }

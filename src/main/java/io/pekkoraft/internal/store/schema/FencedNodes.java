@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The set of evicted nodes whose requests an event group rejects. Immutable. An event group is a
- * Raft group that stores a share of the event store's entities.
+ * The set of <em>fenced</em> nodes, which are the evicted nodes whose requests an event group
+ * rejects. Immutable. An event group is a Raft group that stores a share of the event store's
+ * entities.
  *
  * <p>A node that has been evicted (forced to leave the cluster) may still be running, while its
  * entities have been restarted on other nodes. Rejecting its requests prevents the old actors from

@@ -26,12 +26,15 @@ import java.util.function.ObjLongConsumer;
  * in the order of their slices. An event group is a Raft group that stores a share of the event
  * store's entities.
  *
- * <p>Like any other reader, this class omits the keys of unfinished writes, and deleted data whose
- * keys the background sweep has not removed yet. It throws a {@link MissingData} error if data that
- * should exist is missing. It also provides the {@linkplain DeletionMarks deletion marks} and
- * {@linkplain OffsetGaps offset gaps}, which a store that imports the export needs so that queries
- * and projections can resume correctly. A deletion mark records the highest offset of the removed
- * events for a <em>topic</em>, such as a tag or an entity type.
+ * <p>This class omits the keys of unfinished writes. It also omits deleted data, which keeps its
+ * keys until a background <em>sweep</em> removes them. It throws a {@link MissingData} error if
+ * data that should exist is missing.
+ *
+ * <p>A store that imports the export must let queries and projections resume from their offsets
+ * (their positions in the order of all writes). This class therefore also provides the {@linkplain
+ * OffsetGaps offset gaps}, which are the ranges of offsets from which no query may resume, and the
+ * {@linkplain DeletionMarks deletion marks}. A deletion mark records the highest offset of the
+ * swept events for a slice and a <em>topic</em>, such as a tag or an entity type.
  */
 public record GroupContent(ReadHandle handle) {
   /**
@@ -131,8 +134,10 @@ public record GroupContent(ReadHandle handle) {
         (key, value) -> {
           var mark = DeletionMarks.ofTopic(key);
           if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), handle)) {
-            // Each mark has one key by topic and one by slice. After concurrent sweeps in a slice,
-            // a key by topic can have a higher offset than the key by slice (see DeletionMarks).
+            // Each mark is stored under one key by topic and one key by slice. If two ids of a
+            // slice were swept at the same time, each sweep has written its own key by topic, but
+            // the key by slice holds only the offset that was written last, which may be the lower
+            // one.
             add.accept(mark);
           }
         });

@@ -15,15 +15,16 @@ import org.apache.pekko.Done;
 
 /**
  * The rules that let this event store continue a history that was imported from another journal or
- * event store, so that queries and projections can resume from their old offsets.
+ * event store, so that queries and projections can resume from their old offsets. An offset is the
+ * position of a write in the order of all writes.
  *
- * <p>Without further information, the imported offsets would be rejected, because they lie in the
- * {@linkplain OffsetGaps offset gap} before this store's first write. An offset gap is a range of
- * offsets that is not part of the store's history, and from which no query may resume. The imported
- * offsets also have no {@link TimeMark}s with which to convert them into times. Each slice
- * therefore records the last offset of its imported history, and the gaps within that history. Up
- * to that offset, a query may resume from any offset outside these gaps, and a query by time uses
- * the timestamps of the entries.
+ * <p>An import causes two problems. First, the imported offsets lie in the {@linkplain OffsetGaps
+ * offset gap} before this store's first write. An offset gap is a range of offsets that is not part
+ * of the store's history, and from which no query may resume. Second, the store has no {@link
+ * TimeMark}s with which to convert the imported offsets into times. Each slice therefore records
+ * the last offset of its imported history, and the gaps within that history. Up to that offset, a
+ * query may resume from any offset outside these gaps, and a query by time uses the timestamps of
+ * the entries.
  */
 final class HistoryImport {
   private HistoryImport() {}

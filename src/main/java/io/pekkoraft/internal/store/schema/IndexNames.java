@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A query for all events needs this list for every page. The obvious method is to seek to the
  * first entry of each name, but the entries of a name may start with millions of deleted keys,
  * which RocksDB would have to skip one by one until they are compacted. This class instead gives up
- * on a long run of deleted keys, and determines the name to which those keys belong by bisection.
- * The bisection uses <em>probes</em>, which are scans that give up after a few deleted keys.
+ * on a long run of deleted keys. A scan does not report the key at which it has given up, so the
+ * class finds the name in that key by bisection: it runs <em>probes</em> with different upper
+ * bounds, and observes which of them reach their bound. A probe is a scan that gives up after a few
+ * deleted keys.
  */
 final class IndexNames {
   private static final int MAX_SKIPPED_BY_PROBE = 8;

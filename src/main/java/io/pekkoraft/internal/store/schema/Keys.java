@@ -15,14 +15,16 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
- * Builds and parses the keys under which an event group stores its data. An instance builds the
- * keys of one persistence id, and the static members cover the other keys.
+ * Builds and parses the keys under which an event group (a Raft group that stores a share of the
+ * event store's entities) stores its data. An instance builds the keys of one persistence id, and
+ * the static members cover the other keys.
  *
  * <p>The first byte of a key identifies its kind. Numbers are big-endian, so that they sort by
  * value, and {@code ~} marks a number whose bits are inverted, so that the highest number comes
  * first. A name that is followed by a number is preceded by its length. In the table, "id" is a
- * persistence id, and to "sweep" is to remove the keys of deleted data in the background. Keys that
- * record a fact about other data are called <em>marks</em>.
+ * persistence id, "topic" is the hash of a {@link FeedTopic}, and an "offset" is the position of a
+ * write in the order of all writes. To "sweep" is to remove the keys of deleted data in the
+ * background. Keys that record a fact about other data are called <em>marks</em>.
  *
  * <pre>
  * h slice id              the head record: see {@link EntityHead}
@@ -47,9 +49,9 @@ import java.util.zip.CRC32C;
  * index name offset       an index entry for an event or a state: see {@link FeedIndex}
  * l ~offset slice         a gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was rejected as the start of a query
- * t                       the open {@link TimeMark}
- * t offset                a closed time mark that starts at the offset
- * c                       the ceiling for watermarks: see {@link WriterHandover}
+ * t                       the newest {@link TimeMark}, which maps offsets to times
+ * t offset                an earlier time mark, which starts at the offset
+ * c                       the offset above which a new leader starts: see {@link WriterHandover}
  * f                       the evicted nodes whose requests are rejected: see {@link FencedNodes}
  * m group key             a key of a group before regrouping: see {@link RegroupedGroupSetup}
  * n                       the last offset that the group has assigned
@@ -120,9 +122,9 @@ public final class Keys {
   }
 
   /**
-   * Returns the key of the id's {@link RepairFence}. The key contains only a checksum of the id,
-   * because the key remains after a deleted entity's numbers have been reset to 0. Such a reset
-   * must not leave the id itself on disk.
+   * Returns the key of the id's {@link RepairFence}. The key remains even after the entity has been
+   * deleted and its sequence numbers have been reset to 0. It contains only a checksum of the id,
+   * so that it does not keep the id itself on disk.
    */
   byte[] repairMark() {
     var checksum = new CRC32C();

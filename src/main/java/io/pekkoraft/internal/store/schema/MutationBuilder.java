@@ -31,8 +31,8 @@ public final class MutationBuilder {
   private final int format;
 
   /**
-   * The mutations that make the change visible, such as the new head record. They are all written
-   * in the last step.
+   * The mutations that make the change visible, such as the new {@link EntityHead}. They are all
+   * written in the last step.
    */
   private final Mutations.Builder atomic = Mutations.builder();
 
@@ -72,9 +72,9 @@ public final class MutationBuilder {
      */
     REPEAT_AND_SWEEP,
     /**
-     * The writer executes the request again after a {@link Sweep} of the view (the read model of a
-     * projection) that the request reads. That sweep finishes a large change of the view that has
-     * been applied only in part. This applies only to reads, which commit nothing.
+     * The request is a read of a view (the read model of a projection), and a large change of that
+     * view has been applied only in part. The read commits nothing. The writer first runs a {@link
+     * Sweep} that finishes the large change, and then executes the read again.
      */
     WAIT;
 
@@ -87,7 +87,10 @@ public final class MutationBuilder {
     }
   }
 
-  /** Creates a builder for a change that may use the newest supported format version. */
+  /**
+   * Creates a builder for a change that may use the newest version of the storage format that this
+   * release supports.
+   */
   public MutationBuilder(long floor, int slice, long now, int maxBytes) {
     this(floor, slice, now, maxBytes, FormatVersions.SUPPORTED.newest());
   }
@@ -205,9 +208,10 @@ public final class MutationBuilder {
   }
 
   /**
-   * Returns the stored form of a payload, and stages the payload's pieces if it is too large to be
-   * stored inline. The keys of the pieces contain a newly assigned offset. Offsets are unique, so
-   * the new pieces never overwrite the pieces of a record that readers can still see.
+   * Returns the stored form of a payload. A large payload is split into pieces (see {@link Blob}),
+   * which are added to the {@link StagedKeys}. The keys of the pieces contain a newly assigned
+   * offset. Offsets are unique, so the new pieces never overwrite the pieces of a record that
+   * readers can still see.
    */
   Blob putBlob(Keys keys, Payload payload) {
     var pieces = Blob.piecesOf(payload);

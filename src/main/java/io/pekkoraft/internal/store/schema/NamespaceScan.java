@@ -9,11 +9,13 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Lists the named namespaces that have persistence ids in a range of slices. A namespace separates
- * the ids of one tenant from those of other tenants, and is stored as a prefix of each id.
+ * Lists the namespaces that have persistence ids in a range of slices, except the default namespace
+ * and {@link Namespace#MIGRATION_MARKS}. A namespace separates the ids of one tenant from those of
+ * other tenants, and is stored as a prefix of each id.
  *
- * <p>Within a slice, the head records of one namespace are adjacent. The scan therefore reads only
- * the first id of each namespace, and then seeks past the remaining ids of that namespace.
+ * <p>The scan reads the keys of the {@link EntityHead} records, of which each id has one. Within a
+ * slice, the keys of one namespace are adjacent. The scan therefore reads only the first id of each
+ * namespace, and then seeks past the remaining ids of that namespace.
  */
 final class NamespaceScan {
   private NamespaceScan() {}

@@ -14,21 +14,23 @@ import java.util.Optional;
 
 /**
  * Records the offsets that are not part of a slice's history, so that a query that tries to resume
- * from such an offset can be rejected.
+ * from such an offset can be rejected. An offset is the position of a write in the order of all
+ * writes, and is derived from the clock.
  *
  * <p>A restore or a loss-of-quorum recovery discards the latest writes. A query or projection may
  * already have read those writes, and would silently continue with inconsistent state if it were
  * allowed to resume. An offset counts as foreign to the history in two cases:
  *
  * <ul>
- *   <li>The offset lies in a <em>gap</em>, which is the range between the last write of one writer
- *       and the first write of the next. (The writer is the actor that assigns a group's offsets on
- *       its leader's node.) Every new writer records such a gap, so a restore only has to copy the
- *       existing keys.
- *   <li>The offset has been rejected before. Offsets are derived from the clock, and after a clock
- *       fault those of the discarded history may lie in the future. Such an offset is at first
- *       rejected for being above the group's last offset. The rejection is stored, because the
- *       group's own writes will pass the offset later.
+ *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one
+ *       writer and the first write of the next. (The writer is the actor on the leader's node that
+ *       assigns a group's offsets.) Every new writer records such a gap, whether or not writes were
+ *       discarded. The gap after a restore is therefore recorded by the first writer of the
+ *       restored group.
+ *   <li>The offset has been rejected before. After a clock fault, the offsets of the discarded
+ *       history may lie in the future. Such an offset is at first rejected for being above the
+ *       group's last offset. The rejection is stored, because the group's own writes will pass the
+ *       offset later.
  * </ul>
  *
  * <p>For example, if a restored group ends at offset 500 and its next write gets offset 900, a

@@ -54,8 +54,10 @@ final class RegroupedGroupSetup {
     }
 
     /**
-     * Returns the gaps of this old group for a new group whose last offset is {@code end}. If the
-     * old group's last offset is lower, the range from there to {@code end} is an additional gap.
+     * Returns the gaps of this old group, which are the ranges of offsets from which no query may
+     * resume. {@code end} is the last offset of the new group. If the old group's last offset is
+     * lower, the range from there to {@code end} is an additional gap, because the old group's
+     * slices have no writes in it.
      */
     Stream<Gap> gapsUpTo(long end) {
       return Stream.concat(
@@ -132,11 +134,12 @@ final class RegroupedGroupSetup {
   }
 
   /**
-   * Returns an upper bound for the offsets that any of the old groups can have assigned by the
-   * given time, in microseconds since 1970. Offsets are derived from the clock, and the result
-   * covers only the stored offsets and those that run ahead of the clock (see {@link
-   * TimeMark#boundAt}). The caller must therefore use the higher of the result and the offset that
-   * corresponds to the given time.
+   * Returns a value from which the caller can compute an upper bound for the offsets that the old
+   * groups can have assigned by the given time, in microseconds since 1970. An offset is normally
+   * derived from the time of its write, so the bound is the higher of the result and the offset
+   * that corresponds to the given time. The result itself covers only the offsets that the old
+   * groups have stored, and future offsets of a group that runs ahead of the clock after a clock
+   * fault (see {@link TimeMark#boundAt}).
    */
   long offsetBound(long nowMicros) {
     var bound = 0L;

@@ -13,15 +13,15 @@ import java.util.TreeMap;
 
 /**
  * Redistributes the keys of an event store over a different number of event groups, as {@code
- * backup restore --groups} does. Each key moves to the new group that owns the key's slice. Offsets
- * do not change, so queries and projections can continue where they were. An event group is a Raft
- * group that stores a share of the event store's entities.
+ * backup restore --groups} does. An event group is a Raft group that stores a share of the event
+ * store's entities. Each key moves to the new group that owns the key's slice. The offsets of the
+ * writes (their positions in the order of all writes) do not change, so queries and projections can
+ * continue where they were.
  *
  * <p>A few keys describe a whole group, such as its last offset. These keys are <em>set aside</em>:
  * they are copied, under a special prefix, to each new group that shares a slice with their old
  * group, and {@link #finish} merges them (see {@link RegroupedGroupSetup}). The copies are not
- * deleted afterward. All progress is therefore stored in the new groups, and any step can be
- * repeated after a crash.
+ * deleted afterward, so {@link #finish} can be repeated after a crash.
  *
  * <p>For example, when two groups become three, the new group 1 owns the slices 342 to 682. It
  * receives the keys of these slices from both old groups, and its last offset is the higher of the
@@ -85,10 +85,10 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
             partsWith(key, parts).forEach(part -> part.delete(key));
           }
         });
-    // Copy the first write marker, which records the time of a write, into each non-empty part. A
-    // new group must erase the bytes of deleted data from its files within a deadline, which it
-    // counts from this time. The first write is not later than any of the deletions, so the
-    // deadline is never extended.
+    // Each write in the changes has a write marker, which records the time of the write. Copy the
+    // first of these markers into each non-empty part. A new group must erase the bytes of deleted
+    // data from its files within a deadline, which it counts from the marker's time. The first
+    // write is not later than any of the deletions, so the deadline is never extended.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
@@ -108,10 +108,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   }
 
   /**
-   * Returns an upper bound for the offsets that the old groups of a new group can have assigned by
-   * the given time (see {@link RegroupedGroupSetup#offsetBound}). The bound is computed from the
-   * keys that were set aside, so it is available before {@link #finish} has written the new group's
-   * own group-wide keys.
+   * Returns {@link RegroupedGroupSetup#offsetBound} for the new group that {@code handle} reads.
+   * The value is computed from the keys that were set aside, so it is available before {@link
+   * #finish} has written the new group's own group-wide keys.
    */
   public static long offsetBound(ReadHandle handle, long nowMicros) {
     return RegroupedGroupSetup.read(handle).offsetBound(nowMicros);
@@ -131,8 +130,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
       return List.of(partOf(Keys.sliceOf(key), parts));
     }
     // Take the slice from the entry's offset. An offset that this store has assigned encodes the
-    // slice, but one that was imported from another journal does not. Such an entry is deleted in
-    // all target groups, which is safe because the offset is unique within its index.
+    // slice, but an offset that was imported from another journal does not. An entry with an
+    // imported offset is therefore deleted in all target groups, which is safe because the offset
+    // is unique within its index.
     var offset = Keys.numberOf(key);
     return Offsets.isImported(offset)
         ? parts.values()

@@ -18,24 +18,28 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Writes and reads <em>removal marks</em>, which let a projection detect that it has missed events
- * of a removed entity (a <em>gap</em>). For each {@link EntityRemoval} and each {@link FeedTopic},
- * a mark records the offset of the last event whose keys have been removed. A removal is the
- * deletion of a whole entity, a topic is what a query selects, such as a tag, and a <em>sweep</em>
- * is the operation that drops the keys of deleted events. A projection has a gap if it started
- * before the removal and has not processed that event. A projection that started after the removal
- * ignores the entity.
+ * Writes and reads <em>removal marks</em>, which let a projection detect that events of a removed
+ * entity were dropped before it processed them (a <em>gap</em>).
  *
- * <p>Unlike {@link DeletionMarks}, these marks are not merged within a slice. A merged mark could
- * combine a late event of an old removal with the offset of a new removal, and so report a gap that
- * no projection has. The marks are ordered by the offset of the removal, which is higher than the
- * offsets of its events, so a new projection does not have to read the marks of earlier removals.
+ * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity in such a way that
+ * projections that start later ignore the entity. A <em>sweep</em> then drops the keys of the
+ * entity's events. For each removal and each {@link FeedTopic} (what a query selects, such as a
+ * tag), a mark records the offset of the last swept event. An offset is a position in the order of
+ * all writes. A projection has a gap if it started before the removal and has not processed that
+ * event.
+ *
+ * <p>{@link DeletionMarks} merges the marks of all entities of a slice into one mark for each
+ * topic, but removal marks cannot be merged in that way. A merged mark could combine a late event
+ * of an old removal with the offset of a new removal. A projection that started between the two
+ * removals would then be told of a gap, although it ignores the first entity. The marks are ordered
+ * by the offset of the removal, so a new projection does not have to read the marks of earlier
+ * removals.
  *
  * <p>An older projection would still have to read the mark of every removal after its offset, for
- * each page that it fetches and for each status request. To avoid this, a removal also raises an
- * ordinary, merged {@link DeletionMarks deletion mark} under a {@linkplain #summaryOf summary
- * topic}. If no summary mark is above the projection's offset, the projection has processed all
- * swept events of removed entities, and the individual marks are not read.
+ * each page that it fetches and for each status request. To avoid this, the sweep also updates an
+ * ordinary {@link DeletionMarks deletion mark} under a {@linkplain #summaryOf summary topic}. If no
+ * summary mark is above the projection's offset, the projection has processed all swept events of
+ * removed entities, and the individual marks are not read.
  */
 final class RemovalMarks {
   /**

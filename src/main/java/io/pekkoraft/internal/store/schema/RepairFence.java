@@ -7,17 +7,19 @@ import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 
 /**
- * Rejects changes whose sender read the entity before the entity's last repair or reset. The check
- * applies to saving snapshots, deleting data and replacing events.
+ * Rejects changes whose sender read the entity before the entity's last <em>repair</em>. A repair
+ * is an administrative change of the entity's history, such as replacing an event, deleting the
+ * whole entity or resetting its sequence numbers. The check applies to saving snapshots, deleting
+ * data, resetting sequence numbers and replacing events.
  *
  * <p>For example, an operator replaces a faulty event while the entity's actor is running. The
  * actor's state still reflects the old event, so a snapshot of that state would undo the repair. To
- * prevent this, a repair <em>raises the fence</em> by storing its own offset. Each affected request
- * carries the repair offset that its sender has read, and is rejected if the stored offset is
- * higher.
+ * prevent this, a repair <em>raises the fence</em> by storing its own offset, which is its position
+ * in the order of all writes. Each affected request carries the repair offset that its sender has
+ * read, and is rejected if the stored offset is higher.
  *
  * <p>The offset is stored under a separate key rather than in the {@link EntityHead}, because a
- * reset can delete the head record.
+ * reset of the sequence numbers can delete that record.
  */
 final class RepairFence {
   private RepairFence() {}

@@ -22,7 +22,8 @@ import java.util.Optional;
  * other queries nor make the reply large. A page is therefore omitted if reading it fails, if it
  * contains a very large entry, or if it reports a gap (events that were removed before a projection
  * read them). The affected query then sends its own fetch, which reports the error or the gap, or
- * reads the large entry within the usual memory limits.
+ * reads the large entry within the usual memory limits. Only a failure of the store itself ({@link
+ * StoreException}) is passed on to the caller.
  */
 public final class SubscribedPages {
   private SubscribedPages() {}
@@ -39,12 +40,13 @@ public final class SubscribedPages {
 
   /**
    * Returns {@code progress} with a page added for each changed feed whose subscription asks for a
-   * page. The pages extend at most to the last offset of {@code progress}. A page is omitted if the
-   * total size of the earlier pages has already reached the maximum size requested for that page.
+   * page. The pages include no entries after the group's last write as reported by {@code
+   * progress}. A page is omitted if the total size of the earlier pages has already reached the
+   * maximum size requested for that page.
    *
    * @param progress the reply to the watch, which has one update for each subscription, in the same
    *     order
-   * @param handle a read handle that includes the last batch reported by {@code progress}
+   * @param handle a read handle that includes the last batch of writes reported by {@code progress}
    */
   public static GroupProgress addTo(
       GroupProgress progress, List<FeedSubscription> subscriptions, ReadHandle handle) {

@@ -102,7 +102,8 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
 
   /**
    * Returns this mark with its range limited to {@code lastOffset}. The result is empty if the mark
-   * starts after that offset, which happens if the first write of the mark was lost.
+   * starts after that offset. This happens if the mark was stored, but the first write that it
+   * describes was not committed.
    */
   private Optional<TimeMark> closed(long lastOffset) {
     return first > lastOffset

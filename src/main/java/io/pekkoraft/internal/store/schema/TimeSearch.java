@@ -25,11 +25,13 @@ import java.util.PriorityQueue;
  *
  * <p>That method would give wrong results for a mark that was written while the clocks were wrong.
  * Such a mark is recognized because its times lie in the future, or before the times of the
- * preceding marks. Its writes are treated as if they had been made when the clock's next
- * <em>baseline</em> started (see {@link ClusterClock}), which is the latest time at which they can
- * have been made. A baseline is the time that a majority of the nodes has confirmed, without any
- * recent jump of their clocks. When in doubt, a query therefore delivers an event that is too old
- * rather than omitting an event that is new enough.
+ * preceding marks. For such a mark, the search uses the <em>baselines</em> of the {@link
+ * ClusterClock}. A baseline is the reference from which the nodes compute the time. A new baseline
+ * starts when the whole cluster starts, or when the nodes accept a jump of their clocks, and each
+ * mark records the baseline under which it was written. The writes of a wrong mark are treated as
+ * if they had been made when the next baseline started, which is the latest time at which they can
+ * have been made. When in doubt, a query therefore delivers an event that is too old rather than
+ * omitting an event that is new enough.
  *
  * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at
  * 09:30 with correct clocks. A query from 09:20 receives all events of that half hour, and a query
@@ -42,9 +44,10 @@ import java.util.PriorityQueue;
  */
 final class TimeSearch {
   /**
-   * The tolerance for deciding that a clock was wrong. A time counts as impossible if it is more
-   * than this many microseconds in the future, which is more than the delay of a request could
-   * explain.
+   * The tolerance for deciding that a clock was wrong, in microseconds. A time counts as impossible
+   * if it is more than this far in the future, which is more than the delay of a request could
+   * explain. The same tolerance applies to a mark whose times lie before those of the preceding
+   * marks.
    */
   private static final long FUTURE_MICROS = 60_000_000;
 
@@ -133,9 +136,9 @@ final class TimeSearch {
 
   /**
    * Returns the number of microseconds to subtract from a mark's offsets to obtain the times of
-   * their writes. After a jump of the clocks, a write has two possible times: the cluster time,
-   * which includes the jump, and the baseline time, which does not. The later time is used, unless
-   * it is in the future.
+   * their writes. While the nodes have not yet accepted a jump of their clocks, a write has two
+   * possible times: one with the jump and one without it (see {@link TimeMark#jump}). The later
+   * time is used, unless it is in the future.
    */
   private long biasOf(TimeMark mark) {
     var toLater = mark.bias() - Math.max(0, mark.jump());

@@ -18,13 +18,16 @@ import org.apache.pekko.Done;
 /**
  * The rules for restoring a deleted entity from data that was read from the backup archive.
  *
- * <p>The old events, snapshot and durable state are written again after the tombstone that the
- * deletion has left, with their sequence numbers shifted accordingly. For example, if the tombstone
- * has sequence number 6, the old events 1 to 5 become events 7 to 11.
+ * <p>The deletion of an entity consumes one sequence number, called the <em>tombstone</em>. The old
+ * events and the snapshot are written again with their sequence numbers shifted above the
+ * tombstone, and a durable state gets the next revision. For example, if the tombstone has sequence
+ * number 6, the old events 1 to 5 become events 7 to 11.
  *
- * <p>The restored events keep their old timestamps, but receive new offsets. The range of these
- * offsets is therefore stored under a separate key, so that a query by time can tell where such
- * events are (see {@link TimeSearch}).
+ * <p>The restored events keep their old timestamps, but receive new offsets (positions in the order
+ * of all writes to the event store). A search for the events of a past period normally reads only
+ * the offsets that were assigned in that period, and would miss these events. The range of their
+ * offsets is therefore stored under a separate key, and {@link TimeSearch} reports it so that the
+ * search can read that range too.
  */
 final class Undeletion {
   private Undeletion() {}

@@ -15,21 +15,25 @@ import java.util.Optional;
  * The stored state that a new writer of an event group takes over from the previous writers. An
  * event group is a Raft group that stores a share of the event store's entities. Its
  * <em>writer</em> is the actor on the leader's node that validates requests and proposes batches of
- * writes. The writer reads this state when it starts, so that it can continue the sequence of
- * offsets and complete any unfinished work. The static methods read and write some of the
- * underlying keys.
+ * writes. The writer gives each write an <em>offset</em>, which is the write's position in the
+ * order of all writes to the event store. The writer reads this state when it starts, so that it
+ * can continue the sequence of offsets and complete any unfinished work. The static methods read
+ * and write some of the underlying keys.
  *
- * @param formatVersion the newest format version that any writer has used, or 0 in an empty group
+ * @param formatVersion the newest version of the storage format that any writer has used, or 0 in
+ *     an empty group
  * @param lastOffset the highest offset that the group has stored
- * @param ceiling no previous writer has announced a watermark above both this offset and {@code
- *     lastOffset}. A watermark is a promise to queries that no further write will get an offset at
- *     or below it, so the new writer must assign higher offsets
+ * @param ceiling a limit for the watermarks of the previous writers. A watermark is a promise to
+ *     queries that no further write will get an offset at or below it. No watermark has exceeded
+ *     the larger of {@code ceiling} and {@code lastOffset}, so the new writer must assign offsets
+ *     above both
  * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
  *     The new writer must write them before anything else
  * @param unswept the persistence ids that need a {@link Sweep} to remove the keys of deleted data
  * @param holdsEvents whether any id has deleted events that still have keys (see {@link
  *     HeldEvents})
- * @param fenced the evicted nodes whose requests the group rejects
+ * @param fenced the nodes that have been evicted from the cluster, and whose requests the group
+ *     therefore rejects
  * @param timeMark the newest record of how the group's offsets map to times, if there is one
  */
 public record WriterHandover(

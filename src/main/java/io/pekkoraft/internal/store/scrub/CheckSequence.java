@@ -68,8 +68,8 @@ final class CheckSequence {
   }
 
   /**
-   * Performs one step of the current check, and returns when the next step is due. Returns {@code
-   * Next.END} once all checks have run.
+   * Performs one step of the current check, and returns a value that says when the next step is
+   * due. Returns {@code Next.END} once all checks have run.
    *
    * @param onRead called with the size of each read, in bytes
    */

@@ -84,8 +84,8 @@ public final class Scrub {
   }
 
   /**
-   * Runs an additional pass immediately, without a rate limit. A check that is already partly done
-   * continues from its current position.
+   * Runs an additional pass immediately, without a rate limit. If a check of a replica is already
+   * partly done, it continues from its current position.
    *
    * @return a stage that completes with true if every check was completed, and with false if a
    *     check has to be repeated

@@ -11,8 +11,9 @@ import java.util.function.IntConsumer;
  */
 interface ScrubCheck {
   /**
-   * Performs a bounded amount of work, and returns when the next step is due, or {@code Next.END}
-   * if the check has finished. If this method throws, the check is aborted and is repeated later.
+   * Performs a bounded amount of work. Returns a value that says when the next step is due, or
+   * {@code Next.END} if the check has finished. If this method throws, the check is aborted and is
+   * repeated later.
    *
    * @param onRead called with the size of each read, in bytes
    */

@@ -32,8 +32,8 @@ final class ScrubJob implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
   /**
-   * The maximum time between two saves of the scrub's position. After a restart, at most this much
-   * work is repeated.
+   * The maximum time between two saves of the scrub's position. After a restart, the scrub
+   * continues from the position that was saved last.
    */
   private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 

@@ -31,14 +31,15 @@ import java.util.function.Predicate;
  * which they compare their data. First, each replica <em>pins</em> a read handle, which is a
  * snapshot of its database that also records the batches stored afterward. Then a majority of the
  * replicas computes a digest of the span as of the newest pinned batch. The remaining replicas are
- * asked only if these digests do not confirm this node's replica.
+ * asked only if these digests do not confirm this node's replica in time.
  *
  * <p>For example, three replicas pin the batches 70, 72 and 71. The first replica, which is on this
  * node, waits for batch 72 and asks only the second replica for its digest. If the two digests are
  * equal, the third replica reads nothing.
  *
- * <p>A missing answer never counts as a difference, because a replica whose data differs from the
- * majority is discarded and copied again from another node.
+ * <p>A missing answer never counts as a difference. A replica whose data differs from the majority
+ * is taken out of service and copied again from another node, and that must not happen merely
+ * because other replicas are slow or down.
  *
  * @param handle the pinned read handle of this node's replica
  * @param others the other peers of the group

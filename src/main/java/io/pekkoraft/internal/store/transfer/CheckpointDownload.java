@@ -175,8 +175,8 @@ final class CheckpointDownload {
   }
 
   /**
-   * Returns true if this download has the turn and is not stalled, so that the node's other
-   * downloads must wait.
+   * Returns true if this download has the turn and is not {@linkplain #isStalled stalled}, so that
+   * the node's other downloads must wait.
    */
   boolean isBusy() {
     return state.hasTurn() && problem().isEmpty();
@@ -221,8 +221,8 @@ final class CheckpointDownload {
   }
 
   /**
-   * Performs the next step of the download, and returns when the following step is due. Returns
-   * {@code Next.END} if the download is no longer needed.
+   * Performs the next step of the download, and returns a value that says when the following step
+   * is due. Returns {@code Next.END} if the download is no longer needed.
    *
    * @param isTurnFree true if no other download on this node is {@linkplain #isBusy busy}
    */

@@ -21,9 +21,10 @@ import java.util.zip.CRC32C;
  * checkpoint consists of the files of a replica's database as of one batch of writes. Its reader is
  * either a node that copies the replica, or a backup.
  *
- * <p>Each use of a checkpoint renews its lease (see {@link CheckpointLeases}). If a checkpoint can
- * no longer serve its reader, for example because one of its files is corrupt, this class deletes
- * the checkpoint, and the reader then opens a new one.
+ * <p>A checkpoint is deleted when its lease expires, and each use of the checkpoint renews the
+ * lease (see {@link CheckpointLeases}). If a checkpoint can no longer serve its reader, for example
+ * because one of its files is corrupt, this class deletes the checkpoint, and the reader then opens
+ * a new one.
  *
  * <p>This class is thread-safe. Its methods block on disk I/O.
  */

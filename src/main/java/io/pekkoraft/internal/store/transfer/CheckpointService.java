@@ -33,7 +33,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Opens and reads checkpoints on any node, and serves the checkpoints of this node to other nodes.
  * A checkpoint consists of the files of an event store replica's database as of one batch of
- * writes.
+ * writes. Its <em>manifest</em> ({@link Checkpoint}) lists these files. Each checkpoint has a
+ * <em>lease</em>, which the reader's requests renew. The serving node deletes the checkpoint when
+ * the lease expires.
  *
  * <p>Both replica copies and backups read through this service. They first read the files of a
  * checkpoint, and then the batches that the replica has applied since the checkpoint was created.

@@ -27,7 +27,8 @@ import java.util.Set;
  */
 enum DownloadState {
   /**
-   * The download waits until its peer requests it and no other download of the node has the turn.
+   * The download waits until its peer requests it and no other download of the node is running. A
+   * download that has been failing for some time does not count as running.
    */
   QUEUED,
   /** The download waits for the source to open a checkpoint. */
@@ -115,8 +116,8 @@ enum DownloadState {
   }
 
   /**
-   * Returns true if a download in this state has the turn, which means that the node's other
-   * downloads wait for it.
+   * Returns true if a download in this state has the turn. The node's other downloads then wait for
+   * it, unless it has been failing for some time.
    */
   boolean hasTurn() {
     return switch (this) {

@@ -17,10 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * download waited only 3 s, the next request gets a timeout of 20 s, which is {@link #MARGIN} times
  * that latency. Each quick reply then halves the timeout, down to {@link #MIN}.
  *
- * <p>A network partition drops requests whose timeout may have grown to a minute. The leader
- * regularly offers its Raft snapshot to the local peer, so a pause in these offers is a sign of a
- * partition. A request therefore also counts as lost if the offers have paused since it was sent.
- * See {@link #endsSilence}.
+ * <p>After slow replies, the timeout may have grown to a minute, which is too long to wait for a
+ * request that a network partition has dropped. The leader regularly offers its Raft snapshot to
+ * the local peer, so a pause in these offers is a sign of a partition. When the offers resume after
+ * such a pause, the pending request therefore counts as lost at once. See {@link #endsSilence}.
  */
 final class ReplyTimeout implements CheckpointService.Limit {
   static final Duration MIN = Duration.ofSeconds(3);

@@ -163,9 +163,10 @@ final class BatchPipeline<W> {
   }
 
   /**
-   * Returns true if the oldest unsent batch should be proposed now. In a busy group, a batch keeps
-   * growing until the earlier writes have committed, because replicating a batch costs the replicas
-   * many times as much as one additional write in it. A large batch does not wait.
+   * Returns true if the oldest unsent batch should be proposed now. While at least {@link
+   * #BUSY_WRITES} writes are in flight, the batch waits and collects further writes, because
+   * replicating a batch costs the replicas many times as much as one additional write in it. A
+   * batch does not wait if it is at least half full, or if another unsent batch follows it.
    */
   private boolean isNextDue() {
     return !unsent.isEmpty()

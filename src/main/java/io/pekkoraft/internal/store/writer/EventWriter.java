@@ -26,8 +26,8 @@ public final class EventWriter {
 
   /**
    * Submits requests for linearizable execution. Requests for the same persistence id are executed
-   * one at a time, in the order of the calls. A request is rejected if its sender has been evicted
-   * from the cluster and fenced (see {@link NodeFencing}).
+   * one at a time, in the order of the calls. A request is rejected if the group has recorded that
+   * the sending node was evicted from the cluster (see {@link NodeFencing}).
    */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));
@@ -44,13 +44,13 @@ public final class EventWriter {
   }
 
   /**
-   * Pauses writing. The writes that have already been assigned offsets are still committed, and all
-   * other writes wait until the pause is over. Reads continue, except those that are queued behind
-   * a waiting write of the same persistence id.
+   * Pauses writing. The writes that have already been assigned their offsets (positions in the
+   * order of all writes) are still committed, and all other writes wait until the pause is over.
+   * Reads continue, except those that are queued behind a waiting write of the same persistence id.
    *
    * @param limit the time after which the writer resumes by itself
-   * @param onDrained runs as soon as no batch is in flight, unless the writer resumes first. It
-   *     must not block
+   * @param onDrained runs as soon as no proposed batch of writes is waiting for its commit, unless
+   *     the writer resumes first. It must not block
    * @return an action that resumes the writer early
    */
   public Runnable pause(Duration limit, Runnable onDrained) {

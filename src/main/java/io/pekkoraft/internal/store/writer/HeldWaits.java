@@ -21,9 +21,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Holds the requests of readers that wait until a view has made enough progress. The requests wait
- * in the writer, which is the actor that executes the requests to the view's Raft group. A view is
- * a read model in the event store that the instances of a projection fill. Each instance commits
- * the offset up to which it has processed its source.
+ * in the writer, which is the actor that executes the requests to the view's Raft group. Each
+ * request has a <em>hold time</em>, after which it is answered even if the view is still behind. A
+ * view is a read model in the event store that the instances of a projection fill. Each instance
+ * commits the offset up to which it has processed its source (the events that it reads).
  *
  * <p>If every commit made the writer check all waiting readers, a view that has fallen behind would
  * be slowed down by the very readers that wait for it. Each request is therefore indexed by the
@@ -76,7 +77,7 @@ final class HeldWaits {
     /**
      * The held requests of readers, by the instance that they wait for. The queue with the empty
      * key holds the requests that do not wait for the offset of a particular instance, for example
-     * because the instance has not started. Only a write that may change more than offsets releases
+     * because the instance has not started. A write that changes only offsets does not release
      * those requests.
      */
     final Map<Optional<Instance>, NavigableSet<Held>> queues = new LinkedHashMap<>();

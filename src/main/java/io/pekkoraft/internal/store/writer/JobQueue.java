@@ -63,8 +63,8 @@ final class JobQueue {
   private final QueueBudget budget;
 
   /**
-   * The sweeps that have not been started yet, by persistence id. These sweeps run one at a time,
-   * so that they do not hold up the writes of clients.
+   * The sweeps scheduled through {@link #sweep} that have not been started yet, by persistence id.
+   * These sweeps run one at a time, so that they do not hold up the writes of clients.
    */
   private final Map<String, Sweep> unswept = new LinkedHashMap<>();
 
@@ -156,11 +156,11 @@ final class JobQueue {
 
   /**
    * Postpones a read of a view (a read model that a projection fills) until the view's large change
-   * (a commit that spans several batches) has been applied completely. To wait for that, this
-   * method queues a sweep for the persistence id under which the view is stored. For a view, a
-   * sweep also applies the rest of an unfinished change. The sweep therefore either runs after the
-   * write that applies the change, or applies the change itself. If the sweep fails, the read fails
-   * too.
+   * (a commit that spans several batches of writes) has been applied completely. To wait for that,
+   * this method queues a sweep for the persistence id under which the view is stored. The jobs of
+   * one id run in order, so the sweep runs after a write that is still applying the change. If the
+   * change is unfinished at that point, the sweep applies the rest, which is an additional task of
+   * the sweeps for views. If the sweep fails, the read fails too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {

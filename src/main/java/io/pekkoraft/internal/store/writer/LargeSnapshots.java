@@ -11,16 +11,17 @@ import java.util.function.Consumer;
  * do not block other writes. A step is a set of puts and deletes that fits into one batch, and a
  * large snapshot needs several steps.
  *
- * <p>Other writes can be committed between those steps, although writes must normally commit in the
- * order of their offsets, in which queries deliver them. This is safe because no query delivers
- * snapshots. Only the last step, which completes the snapshot, needs a position in the order of
- * offsets.
+ * <p>Other writes can be committed between those steps. Normally, writes must commit in the order
+ * of their offsets (their positions in the order in which queries deliver events). The steps of a
+ * snapshot are exempt because no query delivers snapshots. Only the last step, which completes the
+ * snapshot, needs a position in that order.
  */
 final class LargeSnapshots {
 
   /**
-   * The maximum number of uncommitted snapshot steps in the pipeline. It is half the number of
-   * batches that may be in flight, which leaves the other half to other writes.
+   * The maximum number of snapshot steps that {@link #advance} keeps uncommitted in the pipeline.
+   * It is half the number of batches that may be in flight, which leaves the other half to other
+   * writes.
    */
   static final int MAX_UNCOMMITTED = 2;
 

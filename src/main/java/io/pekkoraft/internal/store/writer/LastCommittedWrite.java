@@ -12,10 +12,11 @@ import java.util.TreeMap;
 /**
  * Determines from a peer's Raft log a time such that the peer has every write that was acknowledged
  * before that time. When an event group (one of the event store's Raft groups) has lost its quorum,
- * the recovery plan shows this time to the operator, as an indication of which writes may be lost.
+ * an operator can let it continue from one surviving peer. This time shows the operator which
+ * writes may then be lost.
  *
  * <p>The time of the last write in the log is not such a bound. A partitioned leader may append a
- * write at 10:00:02, although the next leader has already acknowledged another write at 10:00:01.
+ * write at 10:00:02, although its log lacks a write that the next leader acknowledged at 10:00:01.
  * Only the time of a committed write is safe, because every write that was acknowledged before that
  * write was created precedes it in the log.
  *
@@ -23,8 +24,8 @@ import java.util.TreeMap;
  * However, the log itself proves that some batches are committed. The group's writer, which is the
  * actor on the leader's node that proposes the writes in numbered batches, proposes each batch only
  * once, and has at most {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a limit of 4,
- * the presence of batch 14 therefore proves that batch 10 of the same epoch (the same writer
- * session) is committed.
+ * the presence of batch 14 therefore proves that batch 10 of the same epoch (the period of one
+ * {@link WriterSession}) is committed.
  */
 public final class LastCommittedWrite {
   private LastCommittedWrite() {}

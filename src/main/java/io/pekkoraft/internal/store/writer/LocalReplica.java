@@ -31,8 +31,9 @@ public interface LocalReplica {
   void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
   /**
-   * Runs {@code reader} on a thread for the given workload. The reader sees a state of the stored
-   * data that includes at least the batch with the number {@code minBatch}.
+   * Runs {@code reader} on one of the threads for the given {@link Workload} (class of request).
+   * The writer proposes its writes in numbered batches, and {@code reader} sees at least the
+   * batches up to {@code minBatch}.
    */
   <T> void read(
       Workload workload,

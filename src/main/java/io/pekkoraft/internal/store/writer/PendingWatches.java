@@ -19,12 +19,12 @@ import java.util.function.ToLongFunction;
 /**
  * Holds the {@link Watch} requests that wait at a group's writer. A watch is a long poll through
  * which a node that runs queries learns about the group's progress. It waits either for the next
- * write, or until the {@link Watermark} has reached a given offset. The writer is the actor that
- * executes the group's requests on the leader's node, and the watermark is its promise that no
- * further write will commit at or below an offset.
+ * write, or until the {@link Watermark} has reached a given offset (a position in the order of all
+ * writes). The writer is the actor that executes the group's requests on the leader's node, and the
+ * watermark is its promise that no further write will commit at or below an offset.
  *
  * <p>A watch can subscribe to feeds. A feed is the ordered sequence of entries that one query
- * reads, such as all events with one tag. The reply then contains pages with the new entries of
+ * reads, such as all events with one tag. The reply can then contain pages with the new entries of
  * those feeds. A node's live queries share a watch, so the number of watches does not grow with the
  * number of queries.
  */
@@ -113,12 +113,12 @@ final class PendingWatches {
   }
 
   /**
-   * Raises the watermark towards the offsets that the held watches wait for, and answers each watch
+   * Raises the watermark toward the offsets that the held watches wait for, and answers each watch
    * whose condition is met.
    *
    * @param propose adds mutations to the writer's next batch of writes, and returns the number of
-   *     that batch. The watermark may have to store a limit before it can rise; see {@link
-   *     Watermark#raiseTo}
+   *     that batch. Before the watermark can rise, the writer may have to store an upper bound for
+   *     it; see {@link Watermark#raiseTo}
    */
   void advance(ToLongFunction<Mutations> propose) {
     for (var waiting = held.iterator(); waiting.hasNext(); ) {

@@ -8,19 +8,20 @@ import io.pekkoraft.internal.store.Workload;
  * executes the requests to one event group, which is a Raft group that stores a share of the event
  * store's entities.
  *
- * <p>There is one queue for each event group and {@link Workload} (class of request). Half of the
- * memory is divided equally among the queues, so that no queue can starve another. Any queue may
- * borrow from the other half. A queue that has any room left accepts a request of any size, so a
- * single large write could use up all the memory that can be borrowed. Large writes therefore have
- * a separate pool of memory. This class is thread-safe.
+ * <p>There is one queue for each event group and {@link Workload} (class of request). Each queue
+ * draws on a pool of memory. Half of a pool is divided equally among its queues, so that no queue
+ * can starve another. Any of these queues may borrow from the other half. A queue that has any room
+ * left accepts a request of any size, so a single large write could use up all the memory that can
+ * be borrowed. The queues for large writes therefore have their own pool, and all other queues
+ * share a second pool. This class is thread-safe.
  */
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
 
   /**
-   * The maximum number of readers that may wait for views (read models that projections fill) at
-   * the writers of one node. The value is a quarter of the number of requests that a node accepts
-   * from other nodes, so waiting readers cannot crowd out writes.
+   * The maximum number of read requests that may wait at the writers of one node for a view (a read
+   * model that a projection fills) to catch up. The value is a quarter of the number of requests
+   * from other nodes that a node may have in flight, so waiting readers cannot crowd out writes.
    */
   public static final int MAX_WAITING_READERS = 4096;
 

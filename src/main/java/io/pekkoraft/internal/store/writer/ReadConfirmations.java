@@ -16,15 +16,17 @@ import org.jspecify.annotations.Nullable;
  * replica, which is outdated if another node has become the group's writer (the only actor that may
  * propose writes) without this session noticing.
  *
- * <p>Each reply therefore waits for a linearizable Raft read (thesis §6.4) of the {@link Fence},
- * the state machine that records the epoch of the current writer. That read starts after the reply
- * was computed. If it shows that the session's epoch is still current, the reply is sent. All
- * waiting replies share one such read.
+ * <p>A reply therefore normally waits for a <em>confirmation</em>. This is a linearizable Raft read
+ * (thesis §6.4) of the {@link Fence}, the state machine that records the epoch (number) of the
+ * current writer session. That read starts after the reply was computed. If it shows that the
+ * session's epoch is still current, the reply is sent. All replies that are waiting when such a
+ * read starts share it.
  *
  * <p>A {@link WaitingRead} (a read that waits for a view, the read model of a projection, to catch
- * up) is confirmed before it is evaluated, so that its reply can be sent as soon as the view has
- * committed. This order is linearizable too. The session was current after the request had arrived,
- * so every later evaluation sees all writes that were acknowledged before the request.
+ * up) is confirmed before it is evaluated, so that its reply can be sent as soon as the projection
+ * has committed its update. This order is linearizable too. The session was current after the
+ * request had arrived, so every later evaluation sees all writes that were acknowledged before the
+ * request.
  */
 final class ReadConfirmations {
   private final WriterSession session;
@@ -56,8 +58,9 @@ final class ReadConfirmations {
   /**
    * Answers a request that has changed nothing, normally after a confirmation. No confirmation is
    * needed if the request accepts stale data. Nor is one needed for a page of a query if the
-   * replica has stored all writes up to the last requested offset, because a later writer assigns
-   * only higher offsets and cannot add an event to that page.
+   * replica has stored all writes up to the last requested offset (position in the order of all
+   * writes), because a later writer assigns only higher offsets and cannot add an event to that
+   * page.
    */
   void answer(WriterRequest job, Object result) {
     if (job.request.mayBeStale()

@@ -21,10 +21,11 @@ import java.util.function.Consumer;
  * request is to evaluate it with the {@link RequestRules}, which yields a result, a rejection, or
  * changes to write.
  *
- * <p>Most appends need only the {@link EntityHead} of their persistence id, which holds its
- * sequence numbers. If that record is cached, the request is decided immediately. Otherwise,
- * another thread decides the request on the stored data (see {@link StoreReads}), and the decision
- * returns to the actor as a message. Requests for the writer's own state are answered from memory.
+ * <p>Most appends need only the {@link EntityHead} (head record) of their persistence id, which
+ * holds its sequence numbers. If that record is cached, such an append is decided immediately. A
+ * {@link WriterRead} is also decided immediately, because it asks only for state that the writer
+ * keeps in memory. For the remaining requests, another thread makes the decision on the stored data
+ * (see {@link StoreReads}), and the decision returns to the actor as a message.
  */
 final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;
@@ -87,9 +88,9 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   }
 
   /**
-   * Passes the waiting requests to the threads that read the store. A batch reaches the storage
-   * engine only some time after its commit, so each read first waits until {@code
-   * lastCommittedBatch} is visible.
+   * Passes the waiting requests to the threads that read the store. A batch of writes reaches the
+   * storage engine only some time after Raft has committed it, so each read first waits until
+   * {@code lastCommittedBatch} is visible.
    */
   void startReads(long lastCommittedBatch) {
     reads.start(lastCommittedBatch);

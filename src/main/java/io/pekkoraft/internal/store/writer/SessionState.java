@@ -10,8 +10,9 @@ enum SessionState {
   SERVING,
 
   /**
-   * The session executes reads, and completes the writes that have already been assigned offsets.
-   * New writes wait, so that a backup can see all groups at the same instant.
+   * The session executes reads, and completes the writes that have already been assigned offsets
+   * (positions in the order of all writes). New writes wait, so that a backup can see all groups at
+   * the same instant.
    */
   PAUSED,
 

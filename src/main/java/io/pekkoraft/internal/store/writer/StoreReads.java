@@ -94,9 +94,9 @@ final class StoreReads {
   /**
    * Reads the new entries of a watch's subscribed feeds for the reply to that watch. A watch is the
    * long poll of a node's live queries, and a feed is the ordered sequence of entries that one
-   * query reads. This read bypasses the queues, and so does not wait behind the group's other
-   * queries. Each node has only one watch with subscriptions, so the number of such reads is
-   * limited by the number of nodes.
+   * query reads. This read bypasses the queues of this class, in which the group's other queries
+   * wait. Each node has at most one watch with subscriptions for each group, so the number of such
+   * reads is limited by the number of nodes.
    */
   void readPages(WriterRequest job, Watch watch, GroupProgress progress) {
     replica.read(

@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Determines which subscriptions of one held {@link Watch} are affected by new writes. A watch is
- * the long poll of a node's live queries, and each of its subscriptions selects a feed (the entries
- * that one query reads) by topic and slice range.
+ * Determines which subscriptions of one {@link Watch} are affected by new writes. A watch is the
+ * long poll of a node's live queries, which the group's leader holds instead of answering it at
+ * once. Each of its subscriptions selects a feed (the entries that one query reads) by slice range
+ * and topic. A topic is what the query selects, such as a tag or an entity type.
  *
  * <p>In a busy group, a watch may be held during thousands of writes to other feeds. The matcher
  * therefore remembers how far it has examined the {@link RecentWrites}, and examines each write

@@ -44,9 +44,9 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   }
 
   /**
-   * Returns the age at which deleted events are removed even if a projection still needs them. It
-   * is {@link #maxHold} minus the longest pause between rounds, because the next round could
-   * otherwise be too late to meet that limit.
+   * Returns the time after a deletion at which its events are removed even if a projection still
+   * needs them. It is {@link #maxHold} minus the longest pause between rounds, because the next
+   * round could otherwise be too late to meet that limit.
    */
   Duration expiry() {
     return maxHold.minus(maxPause());
@@ -54,9 +54,9 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
 
   /**
    * Returns true if, at the monotonic time {@code nanos}, the node is still in the grace period
-   * after its start. During that period, deleted events are retained for projections even if they
-   * have reached the age {@link #expiry}. After a long downtime or a restore, all deletions are
-   * that old, but the projections have not had a chance to run yet.
+   * after its start. During that period, deleted events are retained for projections even if their
+   * deletion is older than {@link #expiry}. After a long downtime or a restore, all deletions may
+   * be that old, although the projections have not had a chance to run yet.
    */
   boolean isStarting(long nanos) {
     return nanos - startNanos < Collections.min(List.of(GRACE, maxHold.dividedBy(4))).toNanos();

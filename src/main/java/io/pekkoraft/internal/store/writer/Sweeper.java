@@ -20,13 +20,14 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Removes the deleted events of one group that were retained for projections, as soon as the
- * projections have processed them or the retention time has expired.
+ * Removes the deleted events of one group that were retained for projections, once the projections
+ * have processed them or the retention time has expired.
  *
- * <p>A deletion hides events from their entity at once. If their keys were also removed at once, a
- * projection that is behind would miss the events. The keys therefore stay for a limited time, and
- * identifiers call such events "held" or "held back". A <em>sweep</em> is a request that removes
- * the keys for one persistence id. A deletion is identified by the offset of its write.
+ * <p>A deletion hides events from their entity at once. If their keys were also removed from the
+ * database at once, a projection that is behind would miss the events. The keys therefore stay for
+ * a limited time, and identifiers call such events "held" or "held back". A <em>sweep</em> is a
+ * request that removes the keys for one persistence id. A deletion is identified by its
+ * <em>offset</em>, which is its position in the order of all writes.
  *
  * <p>A sweeper belongs to a {@link WriterSession}, and works in rounds. Each round reads the
  * progress of all projections, and then pages through the persistence ids that have retained
@@ -38,9 +39,10 @@ import java.util.function.LongSupplier;
  *  └──────────┴──────────────────────────────────────────┴────────────────────────┘
  * </pre>
  *
- * <p>The replies that report the projections' progress carry the logical clocks of their groups. A
- * sweep therefore gets a higher offset than the projection commits that allowed it, so a restore to
- * a point in time never includes the sweep without those commits.
+ * Offsets are taken from the node's {@link HybridClock}. The replies that report the projections'
+ * progress advance that clock to the clocks of their senders. A sweep therefore gets a higher
+ * offset than the projection commits that allowed it, so a restore to a point in time never
+ * includes the sweep without those commits.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
@@ -69,9 +71,9 @@ final class Sweeper {
   private long lastDeletion;
 
   /**
-   * The offset of the last deletion after which the projections' progress has been read. A
-   * projection that has started since that read may need the events of later deletions, so those
-   * events are retained. See {@link DeletionHolds#knownTo}.
+   * The value that {@link #lastDeletion} had when the latest successful read of the projections'
+   * progress started. The events of later deletions are retained, because a projection that has
+   * started since that read may need them. See {@link DeletionHolds#knownTo}.
    */
   private long knownTo;
 
@@ -172,8 +174,8 @@ final class Sweeper {
    * Continues the round with the first page of persistence ids, once the projections have been
    * read.
    *
-   * @param holds the events that the projections still need, or empty if a group has not answered.
-   *     In that case, the round sweeps only the deletions that have expired
+   * @param holds the positions of the projections, or empty if a group has not answered. In that
+   *     case, the round sweeps only the deletions up to {@link #expiredTo}
    */
   void onProjectionsRead(Optional<DeletionHolds> holds) {
     if (holds.isPresent()) {
@@ -186,9 +188,10 @@ final class Sweeper {
   }
 
   /**
-   * Returns the offset up to which deletions no longer wait for projections. If a disk is nearly
-   * full, no deletion waits. The age of a deletion can be computed from its offset, because offsets
-   * advance with the time even after a clock was set back (see {@link HybridClock}).
+   * Returns the offset up to which deletions no longer wait for projections. While the group
+   * rejects writes because disks are nearly full, no deletion waits. The age of a deletion can be
+   * computed from its offset, because an offset contains a time, and offsets keep advancing with
+   * the time even after a clock was set back (see {@link HybridClock}).
    */
   private long expiredTo() {
     if (replica.writeRefusal().isPresent()) {

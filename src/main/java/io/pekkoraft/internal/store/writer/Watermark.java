@@ -219,12 +219,12 @@ final class Watermark {
   }
 
   /**
-   * Moves the watermark towards {@code offset}, by advancing the clock and proposing a higher
+   * Moves the watermark toward {@code offset}, by advancing the clock and proposing a higher
    * ceiling if necessary. At most one new ceiling is uncommitted at a time, so the call may have to
    * be repeated.
    *
-   * @param propose adds a step (a set of puts and deletes) to the pipeline, and returns the number
-   *     of its batch
+   * @param propose adds a set of puts and deletes to the writer's {@link BatchPipeline}, and
+   *     returns the number of the batch that will commit them
    */
   void raiseTo(long offset, ToLongFunction<Mutations> propose) {
     clock.observe(offset);

@@ -70,7 +70,8 @@ final class WriteSequencer {
   /**
    * A write that waits for the commit of its batch.
    *
-   * @param result the reply that the client receives after the commit
+   * @param result the reply that the client receives after the commit, unless {@code followUp}
+   *     makes the writer execute the request again
    * @param head the new head record (the sequence numbers) of the persistence id, if the write
    *     changes it
    */
@@ -120,8 +121,9 @@ final class WriteSequencer {
 
   /**
    * Adds the steps of a finished draft to the pipeline. The steps of a large snapshot are added
-   * gradually by {@link LargeSnapshots}. The client receives {@code result} when all steps are
-   * committed.
+   * gradually by {@link LargeSnapshots}.
+   *
+   * @param result see {@link PendingWrite#result}
    */
   void addWrite(Draft draft, List<Mutations> steps, Object result) {
     raiseFormatTo(draft.format());

@@ -53,14 +53,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The actor that executes the requests to one event group on this node. An event group is a Raft
  * group that stores a share of the event store's entities. Every node can have such an actor for
- * the group, but only the actor on the leader's node is the group's writer.
+ * the group, but only the actor on the leader's node is the group's writer, which proposes the
+ * group's writes to Raft in numbered batches.
  *
  * <p>To become the writer, the actor proposes a {@code BeginEpoch} command through the local peer,
  * which succeeds only if that peer is the leader. Identifiers call this attempt a <em>claim</em>.
  * The command starts a new <em>epoch</em> in the group's state machine, the {@link Fence}, which
  * from then on rejects the batches of earlier writers. The actor then reads the state that those
- * writers have stored (the {@link WriterHandover}), waits for its clock if necessary, and executes
- * requests in a {@link WriterSession}.
+ * writers have stored (the {@link WriterHandover}), waits until its clock can be used (see {@link
+ * #checkClock}), and executes requests in a {@link WriterSession}.
  *
  * <pre>
  * idle ──▶ claiming ──▶ waitingForClock ──▶ writing
@@ -68,11 +69,11 @@ import org.jspecify.annotations.Nullable;
  *  └──────────┴────────────────┴───────────────┘  a failure, or the loss of leadership
  * </pre>
  *
- * <p>When a session stops, its batches in flight are <em>in doubt</em>: Raft may or may not commit
- * them. The next {@code BeginEpoch} command resolves the doubt, because it fixes the last batch of
- * the previous epoch. A deposed writer therefore polls the fence until the next writer has started
- * its epoch. As a rule, the outcome of a write stays unknown only if the local peer cannot reach a
- * leader in time.
+ * When a session stops, its batches in flight are <em>in doubt</em>: Raft may or may not commit
+ * them. The next {@code BeginEpoch} command resolves the doubt, because the fence then shows the
+ * last batch that it accepted in the previous epoch. A deposed writer therefore polls the fence
+ * until the next writer has started its epoch. As a rule, the outcome of a write stays unknown only
+ * if the local peer cannot reach a leader in time.
  */
 final class WriterActor {
   /**
@@ -97,8 +98,8 @@ final class WriterActor {
   private final Set<Pause> pauses = new LinkedHashSet<>();
 
   /**
-   * The pauses whose {@code onDrained} callback has not run yet, because they are waiting for the
-   * batches in flight.
+   * The requests to pause writing whose {@code onDrained} callback has not run yet, because they
+   * are waiting for the batches in flight.
    */
   private final List<Pause> undrained = new ArrayList<>();
 
@@ -141,14 +142,14 @@ final class WriterActor {
   }
 
   /**
-   * Recovers from an exception in a message handler. The exception may have left offsets, cached
-   * head records and batches partly updated, and may have lost track of a request. The actor
-   * therefore discards the session and the queue, and reads the correct state from the store when
-   * it starts the next epoch. All pending requests fail with an unknown outcome, and clients retry
-   * them as they do after the crash of a leader.
+   * Recovers from an exception in a message handler. The exception may have left the session's
+   * state partly updated, and may have lost track of a request. The actor therefore discards the
+   * session and the queue, and reads the correct state from the store when it starts the next
+   * epoch. All pending requests fail with an unknown outcome, and clients retry them as they do
+   * after the crash of a leader.
    *
-   * <p>Restarting the actor would not be suitable, because it would also forget the pauses and the
-   * fact that the local peer is the leader.
+   * <p>Restarting the actor would not be suitable, because it would also forget that the local peer
+   * is the leader, and that a backup has paused writing.
    */
   private Behavior<WriterMessage> onException(RuntimeException cause) {
     jobs.abandon(

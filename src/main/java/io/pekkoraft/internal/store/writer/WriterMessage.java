@@ -122,15 +122,16 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record HoldExpired(WriterSession session, WriterRequest job) implements WriterMessage {}
 
-  // The steps of one round of the Sweeper, in the order in which they occur.
+  // The steps of one round of the Sweeper, which removes the keys of deleted events, in the order
+  // in which they occur.
 
   record SweepDue(Sweeper sweeper) implements WriterMessage {}
 
   /**
    * The {@link Sweeper}'s read of the projections' progress has finished.
    *
-   * @param holds the deleted events that the projections still need, or empty if a group has not
-   *     answered
+   * @param holds the positions of the projections, which determine the deleted events that are
+   *     still needed, or empty if a group has not answered
    */
   record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 

@@ -59,10 +59,7 @@ public final class WriterRequest {
    */
   @Nullable WriterRequest next;
 
-  /**
-   * The monotonic time of the first call of {@link #remainingHold}, from which the request's hold
-   * time is counted. Empty before that call.
-   */
+  /** The monotonic time of the first call of {@link #remainingHold}. Empty before that call. */
   private OptionalLong heldSinceNanos = OptionalLong.empty();
 
   /**
@@ -102,8 +99,9 @@ public final class WriterRequest {
   }
 
   /**
-   * Returns how much longer the writer may hold this request without answering it, or zero if the
-   * hold time has expired. The hold time is counted from the first call.
+   * Returns how much longer the writer may delay its reply to this request, or zero if that time
+   * has expired. The total delay is limited by {@link EventRequest#holdMillis}, and is counted from
+   * the first call.
    */
   Duration remainingHold(long nowNanos) {
     heldSinceNanos = OptionalLong.of(heldSinceNanos.orElse(nowNanos));

@@ -116,7 +116,7 @@ final class WriterSession {
   private final List<WriterRequest> held = new ArrayList<>();
 
   /**
-   * The error with which a job fails if it had no effect, but {@link JobQueue#retry} allows no
+   * The error for a job that had no effect in this session, if {@link JobQueue#retry} allows no
    * further attempt. Null until the session has stopped.
    */
   private @Nullable RaftException endReason;
@@ -307,14 +307,14 @@ final class WriterSession {
    * Throws {@link Overloaded} if this node is closed for writes and the job is not allowed in that
    * state.
    *
-   * <p>A node is closed for a shutdown of the cluster, or so that a standby cluster can take over
-   * from the archive (the continuous backup). A closed node rejects all writes except sweeps. No
-   * client waits for a sweep, and erasing deleted data from disk depends on sweeps.
+   * <p>A node is closed so that a standby cluster can take over, or because one has taken over. A
+   * standby is a copy that is kept up to date from the archive (the continuous backup). A closed
+   * node rejects all writes except sweeps, which are needed to erase deleted data from disk.
    *
-   * <p>A closed node also rejects a {@link Watch}, which reports the group's last offset, until all
-   * accepted writes are committed. Closing the cluster uses this request to find out how far the
-   * archive must extend to contain every acknowledged write, so the reported offset must cover
-   * those writes.
+   * <p>A closed node also rejects a {@link Watch} that asks for the group's last offset without
+   * waiting, until all accepted writes are committed. The command that closes the cluster uses this
+   * request to find out how far the archive must extend to contain every acknowledged write, so the
+   * reported offset must cover those writes.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();

@@ -4,11 +4,11 @@ import java.util.Map;
 
 /**
  * The command-line options with which the operator resolves ambiguous data in a migration from
- * Cassandra. The "tag view" is the plugin's table {@code tag_views}, which holds a copy of each
- * tagged event for queries.
+ * pekko-persistence-cassandra. The "tag view" is that plugin's table {@code tag_views}, which holds
+ * a copy of each tagged event for queries.
  *
- * @param duplicates which events to keep if two writers (two incarnations of one entity) have
- *     persisted events concurrently
+ * @param duplicates which events to keep if two writers (two actors that ran as the same entity)
+ *     have persisted events concurrently
  * @param duplicatesById overrides {@code duplicates} for individual persistence ids
  * @param tagOnly what to do with events that exist only in the tag view
  * @param dropsUnprojected true if events that exist only in the tag view may be omitted even though

@@ -13,20 +13,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Merges the rows that Cassandra holds for one persistence id into a single history, and reports
- * where the rows are ambiguous. The rows come from the journal table and from the <em>tag
- * view</em>, the table in which the plugin stores a copy of each event for each of its tags. The
- * events that are kept are passed to the {@link CassandraTimeline}, which sorts the events of all
- * entities by time and assigns their offsets.
+ * Merges the rows that pekko-persistence-cassandra has stored for one persistence id into a single
+ * history, and reports where the rows are ambiguous. The rows come from the journal table and from
+ * the <em>tag view</em>, the table in which the plugin stores a copy of each event for each of its
+ * tags. The events that are kept are passed to the {@link CassandraTimeline}, which sorts the
+ * events of all entities by time and assigns their offsets.
  *
- * <p>Copying only the journal table would not be enough. Cassandra lets two writers (two
- * incarnations of one entity) store the same sequence number, and the plugin writes and deletes the
- * rows of the tag view separately from the rows of the journal. This library's event store, into
- * which the history is copied, has only one event for each sequence number, and its tags are only
- * an index. The operator's {@link CassandraDecisions} determine which events are kept.
+ * <p>Copying only the journal table would not be enough. Cassandra lets two writers (two actors
+ * that run as the same entity) store the same sequence number, and the plugin writes and deletes
+ * the rows of the tag view separately from the rows of the journal. This library's event store,
+ * into which the history is copied, has only one event for each sequence number, and its queries by
+ * tag read that same event rather than a copy. The operator's {@link CassandraDecisions} determine
+ * which events are kept.
  *
- * <p>The caller must report the deletion and the snapshots first, and then add the rows in order of
- * sequence number and time. Only the rows of one sequence number are held in memory.
+ * <p>The caller must first report up to which sequence number the events are deleted ({@link
+ * #deletedTo(long)}) and which snapshots exist ({@link #snapshotAt}). It must then add the rows in
+ * order of sequence number and time. Only the rows of one sequence number are held in memory.
  */
 final class CassandraHistory {
   private static final String DUPLICATES =

@@ -46,10 +46,7 @@ public final class CassandraTables implements AutoCloseable {
       advanced.timestamp-generator.class = ServerSideTimestampGenerator
       """;
 
-  /**
-   * The consistency levels that the operator can choose. At these levels, a read sees everything
-   * that was written with a quorum.
-   */
+  /** The consistency levels that the operator can choose for reading the tables. */
   public enum Consistency {
     QUORUM,
     LOCAL_QUORUM,
@@ -171,8 +168,9 @@ public final class CassandraTables implements AutoCloseable {
   }
 
   /**
-   * Returns a description of the server that consists of the journal table's id and the id of one
-   * host. Both are needed, because many clusters keep the default cluster name, and a table that is
+   * Returns a description that distinguishes this database from others. It consists of the journal
+   * table's id and the lowest host id in the cluster. The cluster name is unsuitable, because many
+   * clusters keep the default name. The table's id alone is not enough, because a table that is
    * restored into another cluster keeps its id.
    */
   String server() {

@@ -35,8 +35,8 @@ record TimeUuid(long ticks, long node) {
   /**
    * The upper limit for the time component of a new offset, in milliseconds since 2010. It
    * corresponds to the year 2078. An event with a later time, which only a wrong clock produces,
-   * receives an offset just after this limit. The limit leaves room for such events below 2^53,
-   * which imported offsets must not exceed.
+   * receives an offset just after this limit. Imported offsets must stay below 2^53, and the limit
+   * leaves room for such events.
    */
   private static final long MAX_MILLIS = 63L << 35;
 
@@ -50,11 +50,11 @@ record TimeUuid(long ticks, long node) {
    * row needs an offset, which is derived from this time. The time is in 2010, before the plugin
    * existed. It is derived from a hash of the id, so few other ids have the same time.
    *
-   * <p>The time is late enough that its offset is at least 2^44. If the event store is later copied
-   * into JDBC tables, {@code OffsetRenumbering} replaces the offsets from 2^44 on with small
-   * consecutive numbers, and keeps lower offsets because it assumes that they came from a database
-   * sequence. A projection may have stored the placeholder's offset, so that offset must be among
-   * those that are replaced.
+   * <p>The time is late enough that its offset is at least 2^44. This matters if the event store is
+   * later copied into JDBC tables, which need small, consecutive offsets. {@code OffsetRenumbering}
+   * then replaces only the offsets from 2^44 on. It keeps a lower offset that a projection has
+   * stored, and starts the new numbers after it. A projection may have stored the placeholder's
+   * offset, so a value just below 2^44 would make all new numbers very large.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();

@@ -53,8 +53,8 @@ final class EntityLines {
    * @param line the line number of the id's line of type {@code entity}, or 0 if there is no such
    *     line
    * @param highest the {@code highestSequenceNr} that the entity's line declares
-   * @param listedAt the offset at which the query for persistence ids lists the id, or 0 if that is
-   *     the offset of the id's first event
+   * @param listedAt the offset at which the query for persistence ids lists the id. It is 0 if the
+   *     file gives no such offset, or once an event with the same offset has been read
    * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
    *     before the first event
    */

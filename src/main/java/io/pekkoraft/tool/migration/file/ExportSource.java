@@ -157,10 +157,10 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * Drops the projections that an earlier, interrupted run of the import has written, and stores
-   * the projections of the file. If events or states have been edited, only an empty state is
-   * stored for each projection (see {@link #markAsRebuilt}), so that it starts from the first
-   * event.
+   * Drops all projections from the target, where an earlier, interrupted run of the import may have
+   * left them, and stores the projections of the file. If events or states have been edited, only
+   * an empty state is stored for each projection (see {@link #markAsRebuilt}), so that it starts
+   * from the first event.
    */
   @Override
   public void complete(RaftStorage target, ScanContext scan) {

@@ -35,15 +35,16 @@ import org.apache.pekko.Done;
  *       deleted. A topic is a set of events that a query can read, such as the events with one tag
  *       or of one entity type. For example, if the tag {@code carts} has a mark at offset 500, a
  *       projection of that tag at offset 300 has missed events.
- *   <li>A <em>refused offset</em> belongs to writes that a restore has discarded, so a query that
- *       resumes from it is rejected.
+ *   <li>A <em>refused offset</em> is an offset from which the old store has refused to resume a
+ *       query, for example because a restore from a backup has discarded its write. The new store
+ *       refuses it too.
  *   <li>A <em>gap</em> is a range of offsets that no write has used, so no query may resume within
  *       it.
  * </ul>
  *
- * <p>An export lists all three kinds. This class adds the deletion marks that the file cannot
- * contain: for an entity that comes from another journal, and for the topics into which a user has
- * moved events by editing the exported file.
+ * An export lists all three kinds. This class adds the deletion marks that the file cannot contain:
+ * for an entity that comes from another journal, and for the topics into which a user has moved
+ * events by editing the exported file.
  */
 final class MissingHistory {
   private static final byte[] PRESENT = {};
@@ -82,8 +83,11 @@ final class MissingHistory {
    * Validates and records a deletion mark.
    *
    * @param topic the hash of the topic that has lost events
-   * @param removedAt the offset at which the event's whole entity was removed, or 0 if the event
-   *     was deleted in another way (see {@link DeletionMark#removedAt})
+   * @param offset the highest offset among the deleted events
+   * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, or
+   *     0 if the events were deleted in another way. A removal, such as {@code ctl delete-entity}
+   *     makes, is a deletion that tells projections that start later to ignore the entity (see
+   *     {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion marker must be positive.");
@@ -94,8 +98,8 @@ final class MissingHistory {
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
     // The ANY_SLICE key decides whether the topics into which an edit has moved events receive a
     // mark too (see inheritMarks). Omit the key if the mark comes from the removal of a whole
-    // entity. After an edit, all projections start from the beginning, and such a projection sees
-    // nothing of the removed entity, which does not count as missing events.
+    // entity. After an edit, all projections start again from the beginning, and a projection that
+    // starts after a removal does not count the removed entity's events as missed.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }
@@ -110,8 +114,9 @@ final class MissingHistory {
   }
 
   /**
-   * Adds deletion marks for an entity whose events were deleted in another journal. The tags and
-   * offsets of these events are unknown, so the marks apply to all tags and use {@link
+   * Adds deletion marks for an entity whose events were deleted in another journal. The marks apply
+   * to the entity's type, to all events of its namespace, and to every tag, because the tags of the
+   * deleted events are unknown. Their offsets are unknown too, so the marks use {@link
    * DeletionMark#UNKNOWN_OFFSET}.
    */
   void addDeletedEventsOf(String id) {
@@ -125,8 +130,8 @@ final class MissingHistory {
    * Records the topics into which an edit has moved an event by renaming its entity or changing its
    * tags. Deleted events are not in the file, but the same edit might have moved them into these
    * topics too. Such a topic therefore receives a deletion mark if the event's former entity type
-   * has a mark. The marks are added later, in {@link #write}, because that condition is known only
-   * after the whole file has been read.
+   * has a mark with {@code removedAt} 0 in any slice. The marks are added later, in {@link #write},
+   * because that condition is known only after the whole file has been read.
    *
    * @param exported the id and the tags with which the event was exported
    * @param now the id and the tags that the event has in the file

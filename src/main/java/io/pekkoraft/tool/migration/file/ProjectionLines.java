@@ -37,14 +37,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Collects the lines of one projection from an export file, and stores the projection in the
- * target, with its offsets, its records of skipped events, and the rows of its view (the tables
- * that the projection maintains in the event store).
+ * Collects the lines of one projection from an export file, and stores the projection in the target
+ * (the event store into which the file is imported). This includes its offsets, its records of
+ * skipped events (events that it was told to pass without processing them), and the rows of its
+ * view (the tables that the projection maintains in the event store).
  *
- * <p>An edited event or state anywhere in the file prevents all projections from being imported,
- * because a projection would continue from its stored offset and never see the edits before that
- * offset. The rows of the view are therefore buffered on disk until the whole file has been read,
- * and are written after the entities.
+ * <p>An edited event or state anywhere in the file prevents the import of every projection, because
+ * a projection would continue from its stored offset and never see the edits before that offset.
+ * The rows of the view are therefore buffered on disk until the whole file has been read, and are
+ * written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;

@@ -102,7 +102,7 @@ public final class JdbcDatabase implements AutoCloseable {
     return withConnection(
         connection -> {
           try (var statement = connection.createStatement()) {
-            // Applies only to the next query.
+            // In MySQL, this isolation level applies only to the next query.
             statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
             var row = statement.executeQuery(sql);
             row.next();

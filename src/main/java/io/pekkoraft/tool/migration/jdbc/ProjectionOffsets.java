@@ -47,8 +47,9 @@ public record ProjectionOffsets(
 
   /**
    * Returns the positions that are stored in the offset table, and the positions that each {@code
-   * RaftProjection} has stored in the event store. If {@code names} is not empty, only the named
-   * projections are included.
+   * RaftProjection} has stored in the event store. An instance of a {@code RaftProjection} is
+   * omitted if other instances have taken over all its slices. If {@code names} is not empty, only
+   * the named projections are included.
    */
   List<Position> read(RaftStorage source) {
     var positions = new ArrayList<Position>();

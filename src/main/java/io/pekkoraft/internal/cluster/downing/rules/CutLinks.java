@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Chooses the member to evict from the Pekko Cluster when running members cannot reach each other.
- * {@link DowningNode} uses this class for partial network partitions.
+ * Chooses the member to evict from the Pekko Cluster (to order to leave) when running members
+ * cannot reach each other. {@link DowningNode} uses this class for partial network partitions.
  *
  * <p>For example, the link between A and B is cut, but both can reach C. The library relays its
  * Raft messages through C, so A and B both keep their member leases (their right to stay in the
@@ -19,9 +19,9 @@ import java.util.Set;
  * are not relayed, so either A or B must leave.
  *
  * @param table the placement table, which lists the data directories that hold the replicas of each
- *     Raft group
- * @param members the members that are eligible to stay, oldest first
- * @param links the cut links between these members
+ *     Raft group, and identifies each directory by a number
+ * @param members the members that have neither failed nor been evicted, oldest first
+ * @param links the cut links between those of these members that are up or joining
  * @param present the Pekko Cluster uid of each running node that has a data directory, by the
  *     number of that directory
  */

@@ -52,13 +52,15 @@ import java.util.stream.Collectors;
  * stop its entities. After a node starts, or when renewals are slow, a lease is up to three times
  * as long as configured.
  *
- * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the
- * eviction was a misjudgment. There are two exceptions: a paused process cannot stop itself, and
- * refused connections are taken as proof that a process has exited. To cover these cases, the event
- * store <em>fences</em> an evicted member, which means that it rejects the member's requests.
+ * <p>Any two quorums share a voter, so after step 3 the member cannot hold a lease from any quorum.
+ * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are
+ * two exceptions. First, a paused process cannot stop itself. Second, a member that refuses
+ * connections is by default assumed to have exited, and is downed without waiting for its lease to
+ * expire. To cover these cases, the event store <em>fences</em> an evicted member, which means that
+ * it rejects the member's requests.
  *
- * <p>This class plays the member's role on every node, and also the grantor's role on a node that
- * is a voter. Times are in nanoseconds since the creation of this object. This class is not
+ * <p>On every node, this class maintains the node's own lease. On a node that is a voter, it also
+ * grants leases. Times are in nanoseconds since the creation of this object. This class is not
  * thread-safe.
  */
 public final class DowningNode {
@@ -259,8 +261,8 @@ public final class DowningNode {
   /**
    * Sends a lease renewal to the voters if one is due. A renewal extends the lease, and the grants
    * that answer it carry the voters' {@link Findings} about failed members, which a failover
-   * depends on. A node therefore renews frequently while any member may have failed, and otherwise
-   * only as often as the lease requires.
+   * depends on. A node therefore renews frequently while any member may have failed, and skips some
+   * renewals while all members seem healthy.
    */
   private void renewIfDue(List<MemberState> members, long now) {
     var isDue = ticks++ % TICKS_PER_RENEWAL == 0;
@@ -276,9 +278,9 @@ public final class DowningNode {
   }
 
   /**
-   * Returns true if the member is up and shows no sign of a failure. The transport's pings are
-   * checked as well, because they detect a failure within 400 ms, whereas Pekko's heartbeats take
-   * seconds.
+   * Returns true if the member is up and shows no sign of a failure. The pings of the library's own
+   * network transport are checked as well, because they detect a failure after 400 ms by default,
+   * whereas Pekko's heartbeats take seconds.
    */
   private boolean seemsHealthy(MemberState member) {
     return member.status() == Status.UP

@@ -51,8 +51,9 @@ final class LeaseGrantor {
   private long unknownGrantsExpireAt;
 
   /**
-   * The time before which no member is reported as overdue. After this voter's process was paused,
-   * the members have until this time to renew their leases.
+   * The time before which no member is reported as overdue, that is, as having failed to renew its
+   * lease in time. After this voter's process was paused, the members have until this time to renew
+   * their leases.
    */
   private long noneOverdueUntil;
 
@@ -136,8 +137,8 @@ final class LeaseGrantor {
 
   /**
    * Records that a renewal has named {@code suspect} as a member that may have to be removed. If
-   * the suspect has never held a lease and was not already suspected, this method also sets its
-   * deadline, the time from which it may be evicted ({@link Grantee#dueAt}).
+   * the suspect is not known to have ever held a lease and was not already suspected, this method
+   * also sets its deadline, the time from which it may be evicted ({@link Grantee#dueAt}).
    *
    * <p>A member without a lease keeps running for the longest lease duration after it last saw all
    * members reachable (see {@link MemberLease#onNothingUnreachable}). The deadline allows for that
@@ -196,9 +197,10 @@ final class LeaseGrantor {
   }
 
   /**
-   * Returns true if the member's process has exited. The process must have been seen running first,
-   * because the transport reports a new process as ended while it still associates the address with
-   * the previous process.
+   * Returns true if the member's process has exited. This method believes the network transport's
+   * report of an exit only if the transport has reported the same process as running before. The
+   * reason is that, just after a node has restarted, the transport may still associate the address
+   * with the previous process, and then reports the new process as ended.
    */
   private boolean hasEnded(Grantee grantee) {
     var state =

@@ -48,10 +48,11 @@ public sealed interface LeaseMessage {
       implements LeaseMessage {}
 
   /**
-   * A voter's response to a {@link Renewal}. The grant echoes the renewal's {@code sentAt}, and
-   * carries the version, the eviction count and the lease quorum of the voter's placement table.
+   * A voter's response to a {@link Renewal}. The grant echoes the renewal's {@code sentAt}. It also
+   * carries three values from the voter's placement table: the table's version, its number of
+   * evictions, and the current set of voters ({@link LeaseQuorum}).
    *
-   * @param voter the number of the voter's data directory
+   * @param voter the number by which the placement table identifies the voter's data directory
    * @param to the uid of the member that sent the renewal
    * @param leaseNanos the duration of the granted lease, counted from {@code sentAt}. The value
    *     {@link #EVICTED} means that the voter permanently denies the lease
@@ -79,8 +80,9 @@ public sealed interface LeaseMessage {
    * @param expired the members that are evicted, and have had time to stop since the last lease
    *     from this voter expired
    * @param uninformed the members that have not yet seen an eviction that this voter has seen
-   * @param cutLinks the pairs of members that cannot reach each other, although both renew their
-   *     leases. The list is empty until some link has been cut for the duration of a lease
+   * @param cutLinks the pairs of members in which at least one member cannot reach the other,
+   *     although both renew their leases. The list is empty until some link has been cut for the
+   *     duration of a lease
    */
   record Findings(
       List<Long> overdue,

@@ -53,7 +53,8 @@ public record LeaseQuorum(List<Integer> before, List<Integer> after) {
 
   /**
    * Returns the highest number that a quorum has reached: for every voter in some quorum, {@code
-   * value} returns at least that number.
+   * value} returns at least that number. For example, if three voters have the values 3, 5 and 9,
+   * the result is 5.
    */
   long reached(ToLongFunction<Integer> value) {
     return Math.min(reachedByMost(before, value), reachedByMost(after, value));

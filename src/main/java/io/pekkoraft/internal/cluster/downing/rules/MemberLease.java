@@ -14,15 +14,18 @@ import java.util.function.ToLongFunction;
 
 /**
  * This node's member lease, which is its right to stay in the Pekko Cluster. {@link DowningNode}
- * downs the node when the lease expires, and its class comment describes the protocol.
+ * describes the protocol, and downs the node when the lease expires.
  *
- * <p>The node requests the lease from the voters of the placement group (see {@link LeaseQuorum}),
- * and this class collects their grants. That Raft group replicates the placement table, which
- * records where the replicas are stored and which members have been evicted (ordered to leave the
- * cluster). The lease is valid as long as the grants of a quorum are valid. Each grant is counted
- * from the moment at which the node sent its request, so a delayed response cannot lengthen the
- * lease. For example, if two of three voters grant 5 s in response to a request sent at 10 s, the
- * lease expires at 15 s. Times are in nanoseconds since the node started.
+ * <p>The node regularly sends a request for the lease (a <em>renewal</em>) to the voters of the
+ * placement group (see {@link LeaseQuorum}), and this class collects their responses (the
+ * <em>grants</em>). The placement group is the Raft group that replicates the placement table,
+ * which records where the replicas are stored and which members have been evicted (ordered to leave
+ * the cluster).
+ *
+ * <p>The lease is valid as long as the grants of a quorum are valid. Each grant is counted from the
+ * moment at which the node sent its renewal, so a delayed response cannot lengthen the lease. For
+ * example, if two of three voters grant 5 s in response to a renewal sent at 10 s, the lease
+ * expires at 15 s. Times are in nanoseconds since the {@link DowningNode} was created.
  */
 final class MemberLease {
   /**
@@ -34,8 +37,9 @@ final class MemberLease {
   private static final int GAPS_PER_LEASE = 4;
 
   /**
-   * The divisor that limits the skipping of renewals. With the value 10, a renewal is never skipped
-   * once a tenth of the configured lease has passed since the last successful renewal.
+   * Limits how long {@link #needsNoRenewal} lets the node skip renewals. With the value 10, no
+   * renewal is skipped once a tenth of the configured lease has passed since the last successful
+   * renewal was sent.
    */
   private static final int SKIPPED_PART_OF_LEASE = 10;
 
@@ -77,9 +81,10 @@ final class MemberLease {
   private boolean isHeld;
 
   /**
-   * True if a voter has reported that this member is evicted. The flag is also set if more
-   * evictions have happened since this member's last grant than the placement table keeps. The
-   * member may then have been evicted, and the voters may have forgotten that eviction.
+   * True if a voter has reported that this member is evicted, so that the member must down itself.
+   * The flag is also set if more evictions have happened since this member's last grant than the
+   * placement table keeps. An eviction of this member may then have been dropped from the table
+   * already.
    */
   private boolean isRefused;
 
@@ -153,9 +158,11 @@ final class MemberLease {
 
   /**
    * Returns true if the next renewal can be skipped, because a quorum has granted the lease very
-   * recently and no voter has reported a finding about any member, such as a lease that was not
-   * renewed in time. Even with a long lease, renewals must remain frequent enough for the voters to
-   * consider them up to date ({@link DowningNode#RECENT_NANOS}).
+   * recently and no voter has reported a finding. A finding is a voter's observation about any
+   * member, for example that the member has not renewed its lease in time.
+   *
+   * <p>Voters consider a renewal outdated after {@link DowningNode#RECENT_NANOS}. Even with a long
+   * lease, renewals are therefore skipped for at most a quarter of that time.
    */
   boolean needsNoRenewal(long now) {
     var limit =

@@ -19,22 +19,24 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and also the
  * members of the Pekko Cluster. The placement group is the Raft group that stores this table. An
- * eviction is a decision, recorded in the table, that a node must leave the Pekko Cluster.
+ * eviction is a decision, recorded in the table, that a node must leave the Pekko Cluster. A member
+ * lease is the time-limited permission to keep running that a member must renew with the placement
+ * group.
  *
  * <p>A cluster is replaced in two steps:
  *
  * <ol>
  *   <li>The node that leads the placement group finds that none of the members recorded in the
  *       placement table is reachable. After {@link #SEARCH_TIME}, or immediately if all members are
- *       known to have restarted, it commits a table that evicts those members and records this node
- *       as the founding member of the next cluster.
+ *       known to have restarted, it commits a table that evicts those members. Normally the node
+ *       also records itself in that table as the <em>founding member</em>, which is the node that
+ *       may form the next cluster.
  *   <li>The founding member waits until the former members' leases have expired, and then forms the
- *       cluster. A member lease is the time-limited permission to keep running that a member must
- *       renew with the placement group.
+ *       cluster.
  * </ol>
  *
- * <p>While the recorded cluster exists, the leader of the placement group uses this class to keep
- * the member list in the table up to date.
+ * While the recorded cluster exists, the leader of the placement group uses this class to keep the
+ * member list in the table up to date.
  */
 final class ClusterFounder {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterFounder.class);

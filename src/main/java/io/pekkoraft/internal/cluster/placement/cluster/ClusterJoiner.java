@@ -17,26 +17,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this node join the Pekko Cluster to which the other nodes of its placement table belong. If
- * no such cluster exists, the {@link ClusterFounder} decides which node forms it. The {@code
+ * Makes this node join the Pekko Cluster of the other nodes that share its placement table. If no
+ * such cluster exists, the {@link ClusterFounder} decides which node forms it. The {@code
  * PlacementActor}, which runs this node's replicas, calls this class on its ticks. Not thread-safe.
+ *
+ * <p>Seed nodes alone cannot keep all nodes in one cluster. For example, a restarted first seed
+ * node that cannot reach the other seed nodes would form a second cluster, and singletons and
+ * shards would then run twice. This class instead finds the existing members from the reports in
+ * which the nodes describe themselves to each other, over the library's own transport.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and the
  * placement group is the Raft group that stores this table. An eviction is a decision, recorded in
  * the table, that a node must leave the Pekko Cluster.
- *
- * <p>Seed nodes alone are not sufficient for this. For example, a restarted first seed node that
- * cannot reach the other seed nodes would form a second cluster, and singletons and shards would
- * then run twice. This class instead finds the existing members from the reports that the nodes
- * exchange over the library's own transport.
  */
 public final class ClusterJoiner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
 
   /**
-   * The pause before the first retry of a join. The pause doubles with each retry, up to {@link
-   * #MAX_PAUSE}, because Pekko ignores a late reply to the previous attempt once a new attempt has
-   * started.
+   * The pause before the first retry of a join. Once a new attempt has started, Pekko ignores a
+   * late reply to the previous attempt. The pause therefore doubles with each retry, up to {@link
+   * #MAX_PAUSE}, so that a slow reply can eventually arrive in time.
    */
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 

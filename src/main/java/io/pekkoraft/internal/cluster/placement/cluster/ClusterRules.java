@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Determines from the nodes' reports which Pekko Clusters exist among the nodes that share a
- * placement table, and which of these clusters is the main one. Normally all nodes are in one
- * cluster. The methods have no side effects.
+ * Determines which Pekko Clusters exist among the nodes that share a placement table, and which of
+ * these clusters is the main one. Normally all nodes are in one cluster. The input is the reports
+ * that the nodes gossip, in which each node lists the members of its cluster. The methods have no
+ * side effects.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group. It also records
  * the members of the Pekko Cluster, and the nodes that have been evicted (ordered to leave the
@@ -52,9 +53,10 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
    * belong. The list is empty if no node has joined a cluster.
    *
    * <p>The main cluster is the cluster whose members the placement table records. Failing that, a
-   * cluster with a seed node is preferred, because restarted nodes join through the seed nodes, and
-   * then the largest cluster. Size is measured first by the nodes with a data directory, because
-   * nodes without a data directory do not necessarily exchange reports with each other.
+   * cluster with a seed node is preferred, because restarted nodes join through the seed nodes. The
+   * next criterion is the number of nodes whose data directory is in use. Nodes without a data
+   * directory are not counted, because they do not necessarily exchange reports with each other. A
+   * tie is broken by node address, and finally by the total number of nodes.
    */
   List<NodeReport> mainCluster() {
     return joined()

@@ -9,15 +9,16 @@ import java.time.Duration;
  * from {@code pekko-raft.reads.max-clock-drift}.
  *
  * <p>With this provider, each member of the Pekko Cluster holds a <em>member lease</em>, which it
- * renews with the voters of the placement group (the Raft group that stores the placement table). A
- * member that cannot renew its lease downs itself, so the other members can take over its
- * singletons and shards after the lease has expired.
+ * renews with the voters of the placement group (the Raft group that records which nodes hold the
+ * replicas of each group). A member that cannot renew its lease downs itself, so the other members
+ * can take over its singletons and shards after the lease has expired.
  *
  * @param lease the normal duration of a member lease, from 2 seconds to 1 hour
- * @param stopMargin how long the singletons and entities of a member have to stop after its lease
- *     has expired, from 0 seconds to 1 hour
- * @param trustRefusedConnections true to down a member without waiting for its lease if a quorum
- *     sees that the member has closed its connections and refuses new connections
+ * @param stopMargin the time that a member is given to stop its singletons and entities after its
+ *     lease has expired, from 0 seconds to 1 hour
+ * @param trustRefusedConnections true to down a member without waiting for its lease to expire if a
+ *     quorum of the voters sees that the member has closed its connections and refuses new
+ *     connections
  * @param maxClockDrift the maximum fraction by which a node's clock may run fast or slow
  */
 public record DowningSettings(

@@ -13,14 +13,15 @@ import org.apache.pekko.actor.Address;
  * its membership selects the single node that creates the table, namely the oldest member with a
  * data directory.
  *
- * @param directory the latest reports of this node and of the nodes that it can reach
+ * @param directory the latest reports in which this node and the reachable nodes describe
+ *     themselves
  * @param members the members of the Pekko Cluster, oldest first
  * @param replicas the number of replicas of each group
  */
 public record FirstTable(NodeDirectory directory, List<ClusterMember> members, int replicas) {
   /**
-   * Returns the data directories of the cluster members that are up, starting with the oldest
-   * member.
+   * Returns the data directories that the members with the status Up have reported, starting with
+   * the directory of the oldest member.
    */
   public List<DataDir> dataDirs() {
     return members.stream()
@@ -39,10 +40,10 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
   }
 
   /**
-   * Returns true if this node should create the first table now. This node must be the oldest
-   * member with a data directory, and at least {@code replicas} directories must be up, all with
-   * distinct ids. In addition, every reachable member that may have a directory must have reported,
-   * and no other node with a directory may have a table already.
+   * Returns true if this node should create the first table now. There must be at least {@code
+   * replicas} {@link #dataDirs}, all with distinct ids, and the first of them must be this node's
+   * own directory. In addition, every reachable member that may have a directory must have sent a
+   * report, and no other node with a directory may have a table already.
    */
   public boolean isDue() {
     var dataDirs = dataDirs();
@@ -55,8 +56,9 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
   }
 
   /**
-   * Returns the newest format version that this node and all reachable nodes support. The first
-   * table uses it as the active version.
+   * Returns the newest format version (the version of the formats in which the nodes store and send
+   * data) that this node and all reachable nodes support. The first table makes the new cluster use
+   * this version.
    */
   public int formatVersion() {
     return directory.others().stream()

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Pekko removes a failed member, and admits a new one, only when all members have seen the
  * change. With its default of one gossip message a second, that adds seconds to each failover. A
- * shorter {@code gossip-interval} would also apply to a stable cluster, where it was one of the
- * largest costs of an idle node. So this actor triggers further gossip from the first event of a
+ * shorter {@code gossip-interval} would also apply while the cluster is stable, and would increase
+ * the load on idle nodes. This actor therefore triggers additional gossip from the first event of a
  * change, until all members are up and reachable and have seen that state.
  */
 public final class GossipAccelerator extends AbstractActorWithTimers {

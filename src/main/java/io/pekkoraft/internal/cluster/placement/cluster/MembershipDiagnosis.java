@@ -11,7 +11,8 @@ import java.util.Optional;
  * not joined, or that a second cluster exists. The messages are used in the log, the health checks
  * and the status.
  *
- * @param directory the latest reports of this node and of the nodes that it can reach
+ * @param directory the latest reports in which this node and the reachable nodes describe
+ *     themselves
  */
 public record MembershipDiagnosis(
     PekkoCluster cluster, NodeDirectory directory, PlacementTable table) {

@@ -15,8 +15,10 @@ import java.util.Optional;
  *     set
  * @param downSince the time since which the node has been unreachable from the reporting node, or
  *     empty while it is reachable. The time is never earlier than the start of the reporting node
- * @param lastEviction the last eviction of the node's current process or of an earlier process, or
- *     empty if no eviction is known. A restart of all nodes does not count as an eviction
+ * @param lastEviction the last {@link Eviction} of the node's current process or of an earlier
+ *     process, or empty if no eviction is known. A restart of all nodes evicts every former member
+ *     as a precaution. Such an eviction is included only if the evicted process was seen running
+ *     afterward
  */
 public record NodeInfo(
     String address,
@@ -38,9 +40,7 @@ public record NodeInfo(
     JOINING,
     /** The node is down and is not a member of the cluster. */
     NONE,
-    /**
-     * The library's downing provider has evicted the node's last known process from the cluster.
-     */
+    /** The node's last known process has been evicted (ordered to leave the cluster). */
     EVICTED,
     /**
      * The node is a member of a different Pekko Cluster, so shards and singletons may be running
@@ -50,7 +50,8 @@ public record NodeInfo(
   }
 
   /**
-   * The removal of a node's process from the cluster by the library's downing provider.
+   * The library's decision that a node's process must leave the Pekko Cluster, for example because
+   * the process has failed or is in a second cluster.
    *
    * @param time when the eviction was decided
    * @param reason a clause that completes the sentence "The node was evicted because"

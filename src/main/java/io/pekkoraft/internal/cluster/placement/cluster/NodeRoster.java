@@ -19,11 +19,13 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Maintains the list of all nodes that the cluster status shows. The roster combines the reports of
- * the reachable nodes, the placement table (which records the nodes that hold replicas, and the
- * nodes that were evicted, that is, ordered to leave the cluster) and the Pekko Cluster membership.
- * It also remembers nodes that have gone down, so that the status can still show their last address
- * and version, and since when they have been unreachable. Not thread-safe.
+ * Maintains the list of all nodes that the cluster status shows. The roster combines three sources:
+ * the reports in which the reachable nodes describe themselves, the placement table, and the Pekko
+ * Cluster membership. The placement table records the nodes that hold replicas, and the nodes that
+ * were evicted (ordered to leave the cluster).
+ *
+ * <p>The roster also remembers nodes that have gone down, so that the status can still show their
+ * last address and version, and since when they have been unreachable. Not thread-safe.
  */
 public final class NodeRoster {
   /**
@@ -88,8 +90,9 @@ public final class NodeRoster {
 
   /**
    * Collects the best available information about each node, by node name. The sources are, in
-   * order of preference: the node's current report, its previous roster entry, the placement table,
-   * and the Pekko Cluster membership.
+   * order of preference, the node's current report, its previous roster entry, and the placement
+   * table. For a member that has no data directory and no current report, the Pekko Cluster
+   * membership is used instead.
    */
   private Map<String, Sighting> sightings(NodeDirectory directory, PlacementTable table) {
     var nodes = new TreeMap<String, Sighting>();

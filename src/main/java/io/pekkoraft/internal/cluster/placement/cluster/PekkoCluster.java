@@ -9,8 +9,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * The operations of Pekko Cluster that the library's placement layer uses. That layer decides which
  * nodes hold the replicas of each Raft group, and also when this node joins or forms a Pekko
- * Cluster. {@link ClusterAdapter} implements them with the real cluster extension, and the
- * simulator in the tests implements them with a model.
+ * Cluster. {@link ClusterAdapter} implements this interface with the real cluster extension, and
+ * the simulator in the tests implements it with a model.
  */
 public interface PekkoCluster {
   /**
@@ -116,7 +116,8 @@ public interface PekkoCluster {
 
   /**
    * Shuts this node down gracefully. The shutdown has the same Coordinated Shutdown reason as that
-   * of a downed node, so that the process is restarted as it would be after downing.
+   * of a downed node, so the application's settings for that reason, such as the exit code, also
+   * apply here.
    */
   void shutDown();
 }

@@ -16,8 +16,8 @@ public final class SeedNodes {
   private SeedNodes() {}
 
   /**
-   * Checks that this node is not its own only seed node. Such a node would form a new cluster at
-   * each start, instead of rejoining the other nodes.
+   * Checks that this node is not the only entry in its list of seed nodes. Such a node would form a
+   * new cluster at each start, instead of rejoining the other nodes.
    *
    * @param replicas the number of replicas of each group
    * @throws IllegalArgumentException if {@code pekko.cluster.seed-nodes} names only this node, and

@@ -35,18 +35,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The actor that moves replicas and leaders between nodes, to replace lost replicas, drain nodes
- * and balance the load. It runs on the node that leads the placement group, which is the Raft group
- * that stores the {@link PlacementTable}. The table records which nodes hold the replicas of each
- * group, and which moves are in progress.
+ * (move all replicas off them) and balance the load. It runs on the node that leads the placement
+ * group, which is the Raft group that stores the {@link PlacementTable}. The table records which
+ * nodes hold the replicas of each group, and which moves are in progress.
  *
  * <p>On each tick, the driver reads the table and runs a <em>planning round</em>: {@link
- * PlacementRules} computes the next table from the nodes' reports, and the driver stores that
- * table. The driver then carries out each move in the table step by step with a {@link
- * ReplicaMove}, and performs the leadership transfers that the {@link LeaderPlanner} proposes.
+ * PlacementRules} computes the next table from the reports in which the nodes describe their state,
+ * and the driver stores that table. The driver then carries out each move in the table step by step
+ * with a {@link ReplicaMove}, and performs the leadership transfers that the {@link LeaderPlanner}
+ * proposes.
  *
  * <p>For example, when an operator drains node C, a planning round adds a move of C's replica of
- * {@code events-0} to node D. The driver adds D's new peer to the group, removes C's peer, and
- * records the result in a later version of the table.
+ * the group {@code events-0} to node D. The driver adds D's new peer to the group, removes C's
+ * peer, and records the result in a later version of the table.
  *
  * <p>All state that has to survive a leader change is in the table, so a new driver continues where
  * the previous driver stopped.
@@ -275,8 +276,9 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   /**
-   * Runs a planning round: stores the next table if anything has to change, and schedules
-   * leadership transfers.
+   * Runs a planning round, which stores the next table if anything has to change. The round also
+   * starts leadership transfers, unless an operator has paused the moves or the round has planned a
+   * new move.
    */
   private void plan() {
 

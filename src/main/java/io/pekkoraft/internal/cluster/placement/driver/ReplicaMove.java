@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 
 /**
  * Chooses and performs the next step of moving a replica from one data directory (the source) to
- * another (the target). The {@link PlacementDriver} calls it repeatedly until the move has
- * completed or is cancelled.
+ * another (the target). A data directory is the storage of one node. The {@link PlacementDriver}
+ * calls this record repeatedly until the move has completed or is cancelled.
  *
  * <p>The new peer first catches up as a learner, and then replaces the old peer through a joint
  * configuration (§6), so the group never has fewer replicas than before. Each step is derived from
@@ -27,10 +27,11 @@ import java.util.stream.Collectors;
  *
  * <p>A move without a source only adds a voter, and a move without a target only removes a voter.
  *
- * @param isTargetLost true if the new peer is not expected to catch up, because the target data
- *     directory is lost or its node does not have the group's state machine
- * @param successors the numbers of the data directories to which leadership should be transferred
- *     if the old peer is the leader, in order of preference
+ * @param isTargetLost true if the new peer is not expected to catch up, for example because the
+ *     target data directory has been unreachable for too long, or because its node does not have
+ *     the group's state machine
+ * @param successors the data directories, by their numbers in the {@link PlacementTable}, to which
+ *     leadership should be transferred if the old peer is the leader, in order of preference
  * @param mayChangeVoters false to make the move wait before the step that changes the voters
  */
 record ReplicaMove(
@@ -240,7 +241,8 @@ record ReplicaMove(
 
   /**
    * Follows a failed leadership transfer with a transfer to any voter, but only if the old peer is
-   * still the leader. A transfer that has failed with an unknown outcome may have taken effect.
+   * still the leader. The check is needed because a transfer that was reported as failed may still
+   * have taken effect.
    */
   private CompletionStage<StepResult> transferIfSourceStillLeads(RaftAdmin admin) {
     return admin

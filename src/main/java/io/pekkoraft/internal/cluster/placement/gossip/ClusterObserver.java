@@ -15,10 +15,13 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Turns the nodes' reports into the {@link Observation} from which the placement driver plans its
- * moves. The driver is the actor that moves replicas between nodes, and it records their locations
- * in the placement table. In particular, it measures how long each data directory has been
- * <em>away</em>, which means that no reachable node reports the directory as open. A directory that
- * stays away for too long is declared lost, and its replicas are re-created elsewhere.
+ * moves. The driver is the actor that moves replicas between nodes and records their locations in
+ * the placement table.
+ *
+ * <p>In particular, the observer measures how long each data directory (the storage of one node)
+ * has been <em>away</em>. A directory is away while no reachable node reports it as open, that is,
+ * as allowed to run its replicas. If a directory stays away for too long, the driver declares it
+ * <em>lost</em>, and re-creates its replicas elsewhere.
  *
  * <p>Every node runs an observer, so that the measurement does not start from zero when the driver
  * moves to another node. Not thread-safe.
@@ -54,9 +57,10 @@ public final class ClusterObserver {
     var nodes = directory.present();
     var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Count the time only while a majority of the directories is present (not away), so that the
-    // last nodes to return after an outage are not declared lost. Also do not count it while
-    // another node can reach the directory, because then only this node's connection has failed.
+    // Keep the away times at zero unless a majority of the directories is present (not away), so
+    // that the last nodes to return after an outage are not declared lost. Also keep a directory's
+    // time at zero while another node can reach the directory, because then only this node's
+    // connection has failed.
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var hasMajority = PlacementRules.isMajorityPresent(table, absent);

@@ -15,12 +15,12 @@ import org.apache.pekko.actor.Address;
  * table, which lists the data directories of a cluster and the replicas in each of them.
  *
  * <p>The main danger is a copied directory, such as a cloned disk: two nodes with the same Raft
- * journals could vote twice in one term. A node whose address matches the address that the
- * placement table records for the directory opens it immediately. A node at a different address
- * first searches for a node that is using the original.
+ * journals could vote twice in one term. If the node has the address that the placement table
+ * records for the directory, the node does not look for a copy. A node at a different address first
+ * searches for a node that is using the original.
  *
- * <p>The check also rejects a directory that belongs to another cluster, or that a loss-of-quorum
- * recovery has abandoned.
+ * <p>The check also rejects a directory that belongs to another cluster, or that an operator has
+ * permanently given up while recovering groups that had lost their quorum.
  */
 public final class DataDirCheck {
   /**
@@ -30,8 +30,8 @@ public final class DataDirCheck {
 
   /**
    * Orders nodes with different placement tables by the number of data directories that they can
-   * reach, and then by the number of directories that their table lists and does not mark as lost.
-   * If two clusters meet, the nodes of the larger cluster keep running.
+   * reach, and then by the number of directories that their table lists and does not mark as lost
+   * (unreachable for too long). If two clusters meet, the nodes of the larger cluster keep running.
    */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())
@@ -60,8 +60,8 @@ public final class DataDirCheck {
    *     for the other nodes
    * @param isConfigured tests whether an address belongs to a seed node or to a member of the Pekko
    *     Cluster
-   * @param oldest the report of the oldest member of this node's Pekko Cluster that may have a data
-   *     directory, if it is known
+   * @param oldest the report of the oldest reachable member of this node's Pekko Cluster that may
+   *     have a data directory, or empty if there is no such report
    */
   public static Decision decide(
       NodeDirectory directory,

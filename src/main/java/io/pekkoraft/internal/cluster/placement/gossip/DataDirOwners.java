@@ -6,14 +6,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Selects one process as the <em>owner</em> of each data directory. This node exchanges messages
- * for the directory's replicas only with the owner. While the owner is reachable, a process that
- * runs a copy of the directory cannot replace it, so the copy's replicas cannot act as the same
- * Raft peers.
+ * Selects one process as the <em>owner</em> of each data directory (the storage of one node). This
+ * node exchanges messages for the directory's replicas only with the owner. While the owner is
+ * reachable, a process that runs a copy of the directory cannot replace the owner, so the copy's
+ * replicas cannot act as the same Raft peers.
  *
- * <p>A process becomes an owner only after it has reported the directory as open. The directory's
- * address in the placement table (the replicated list of the data directories and their replicas)
- * is not sufficient, because another node may have taken over that address. Not thread-safe.
+ * <p>A process becomes an owner only after it has reported the directory as open, which means that
+ * the directory has passed the {@link DataDirCheck}. The directory's address in the placement table
+ * (the replicated list of the data directories and their replicas) is not sufficient, because
+ * another node may have taken over that address. Not thread-safe.
  */
 public final class DataDirOwners {
   private final Map<String, NodeReport> owners = new TreeMap<>();

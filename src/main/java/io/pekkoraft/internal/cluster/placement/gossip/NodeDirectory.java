@@ -47,21 +47,23 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
 
   /**
    * Returns true if every data directory in the table is either present (reachable and open) or
-   * marked as lost.
+   * marked as lost. A directory is marked as lost when it is no longer expected to return.
    */
   public boolean areAllPresent(PlacementTable table) {
     return present().keySet().containsAll(table.expectedDataDirIds());
   }
 
   /**
-   * Returns true if this node's first placement table (version 0) can never be committed. A
-   * placement group bootstraps only when all its founding members, which the table names, take
-   * part. The table is therefore blocked if one of these members has a different first table with a
-   * higher rank (see {@link NodeReport.TableSummary#outranks}).
+   * Returns true if this node's table is a first table that can never be committed. A <em>first
+   * table</em> (version 0) is the table that a node creates for a new cluster, before the placement
+   * group exists. That group bootstraps only when all its founding members, which the table names,
+   * take part. The table is therefore blocked if one of these members has a different first table
+   * with a higher rank (see {@link NodeReport.TableSummary#outranks}).
    *
-   * <p>Such a member has never taken part in bootstrapping this table's placement group, because a
-   * node replaces its first table with another first table only when this method returns true, and
-   * only with a table of a higher rank.
+   * <p>Such a member will not switch to this node's table, because a node never replaces its first
+   * table with a first table of a lower rank. If the member used this node's table earlier, the
+   * bootstrap was already blocked then, because a node switches between first tables only when this
+   * method returns true.
    */
   public boolean isFoundingBlocked(PlacementTable table) {
     return table.dataDirsOf(PlacementTable.GROUP).stream()

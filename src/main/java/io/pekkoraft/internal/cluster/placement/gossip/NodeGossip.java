@@ -166,6 +166,8 @@ public final class NodeGossip {
    * The report and the table of a stranger are not accepted, and the stranger receives only this
    * node's report.
    *
+   * @param contacts the addresses that this node already knows, such as those of the seed nodes and
+   *     of the members of its Pekko Cluster
    * @return the placement table in the message, or empty if there is no table or the sender is a
    *     stranger
    * @throws RuntimeException if the message cannot be deserialized
@@ -238,8 +240,8 @@ public final class NodeGossip {
 
   /**
    * Returns the last reports of the nodes that are currently reachable. A node is reachable if it
-   * has sent a report within {@link #REPORT_TIMEOUT} and answers the transport's pings. A node with
-   * the placement table of another cluster does not have to answer pings.
+   * has sent a report within {@link #REPORT_TIMEOUT} and answers the transport's pings. For a node
+   * with the placement table of another cluster, the recent report alone is enough.
    */
   public List<NodeReport> reached(long now) {
     return reports.values().stream()

@@ -52,7 +52,9 @@ public record NodeReport(
    * Identifies a placement table and its version, so that nodes can compare their tables without
    * sending them.
    *
+   * @param id the id that all versions of one cluster's table have in common
    * @param expectedDataDirs the number of data directories in the table that are not marked as lost
+   *     (no longer expected to return)
    */
   public record TableSummary(String id, long version, int expectedDataDirs) {
     public static final TableSummary NONE = new TableSummary("", -1, 0);

@@ -13,22 +13,23 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Computes the addresses to which a node sends its gossip, in order to find the other nodes and
- * exchange reports with them.
+ * exchange a {@link NodeReport} with each of them.
  */
 final class ContactPoints {
   private ContactPoints() {}
 
   /**
    * Returns the addresses to contact. Because nodes report which data directories they can reach,
-   * one known address is enough to find all nodes. The placement table is the replicated list of
-   * the data directories and their replicas. The result contains:
+   * one known address is enough to find all nodes that have a data directory. The result contains:
    *
    * <ul>
-   *   <li>the addresses that the placement table records for unreachable data directories, and for
-   *       this node's own directory,
-   *   <li>the members of the Pekko Cluster that may have a data directory,
-   *   <li>the nodes that have sent a report, and
-   *   <li>the data directories that the reachable nodes with the same table can reach.
+   *   <li>the addresses that the placement table (the replicated list of the data directories and
+   *       their replicas) records for unreachable data directories, and for this node's own
+   *       directory,
+   *   <li>the addresses of the members of the Pekko Cluster that may have a data directory,
+   *   <li>the addresses of the nodes that have sent a report, and
+   *   <li>the addresses of the data directories that are listed as reachable in the report of this
+   *       node, or of a reachable node with the same table.
    * </ul>
    *
    * @param known the last reports of the other nodes

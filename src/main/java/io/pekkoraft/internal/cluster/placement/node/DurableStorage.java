@@ -71,8 +71,9 @@ public final class DurableStorage {
    *
    * @param host the host of this node's address. By default, ephemeral storage is allowed if this
    *     is a loopback address
-   * @throws IllegalArgumentException if {@code pekko-raft.data-dir} still has its default value, or
-   *     if a directory is ephemeral and that is not allowed
+   * @throws IllegalArgumentException if a directory is ephemeral or temporary (see {@link
+   *     DataDirectory#TEMPORARY}) and ephemeral storage is not allowed, or if the data directory is
+   *     not temporary and {@code pekko-raft.data-dir} still has its default value
    */
   public static void require(Config config, String host) {
     require(config, host, mountInfo());

@@ -74,15 +74,16 @@ public final class InitializedMachines {
   }
 
   /**
-   * Handles the discovery that a machine group has been deleted. The node unregisters the machine,
-   * because the library bootstraps a group for each machine that enough nodes report, and would
-   * otherwise create the group again immediately.
+   * Handles the discovery that a machine group has been deleted. Normally this method unregisters
+   * the machine, because the library bootstraps a group for each machine that enough nodes report,
+   * and would otherwise create the group again immediately.
    *
-   * <p>The deletion may have happened before the call of {@code ClusterRaft.init}, for example if
-   * this node was down during the deletion and has restarted with its saved placement table (the
-   * list of the groups and their replicas), which still contains the group. In that case the call
-   * asks for a new group. The node therefore keeps a machine whose group has not been {@linkplain
-   * #recordExisting confirmed to exist} since the machine was initialized.
+   * <p>However, the deletion may have happened before the call of {@code ClusterRaft.init}. For
+   * example, this node may have been down during the deletion, and have restarted with a saved
+   * placement table (the list of the groups and their replicas) that still contains the group. A
+   * call of {@code init} after a deletion means that the application wants a new group. The machine
+   * therefore stays registered unless its group has been {@linkplain #recordExisting confirmed to
+   * exist} since the machine was initialized.
    */
   void onGroupDeleted(String name) {
     if (withGroup.contains(name)) {

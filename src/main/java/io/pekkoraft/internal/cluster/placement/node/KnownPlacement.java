@@ -156,28 +156,34 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns the future that completes when this node has a committed placement table and has opened
-   * its data directory, if it has one. See {@code Placement.opened}.
+   * its data directory, if it has one. A directory is open once it has passed the {@code
+   * DataDirCheck}, so that its replicas may run. See {@code Placement.opened}.
    */
   public CompletableFuture<Done> opened() {
     return opened;
   }
 
   /**
-   * Returns the future that completes when the other members of this node's Pekko Cluster are known
-   * to use the same placement table, and the table records this node or its data directory.
+   * Returns the future that completes when this node may send requests to the groups. Two
+   * conditions must hold (see {@code PlacementActor.verifyCluster}):
    *
-   * <p>If no member of the Pekko Cluster can be reached, another node forms a new cluster, after
-   * waiting until the nodes that the table records must have stopped. The second condition ensures
-   * that it also waits for this node. That condition does not apply with the downing provider of
-   * another library. See {@code Placement.clusterVerified}.
+   * <ul>
+   *   <li>If this node has started with a saved placement table, it has confirmed that its Pekko
+   *       Cluster uses the same table.
+   *   <li>The table records this node or its data directory. A node that later forms a new Pekko
+   *       Cluster in place of this one first waits until the recorded nodes must have stopped, and
+   *       would overlook a node that is not recorded. This condition does not apply with the
+   *       downing provider of another library.
+   * </ul>
    */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;
   }
 
   /**
-   * Returns the future that completes with the reason if this node is rejected and must not use the
-   * groups. See {@code Placement.refused}.
+   * Returns the future that completes with the reason if this node must not use the groups and has
+   * to shut down, for example because its data directory is a copy or belongs to another cluster.
+   * See {@code Placement.refused}.
    */
   public CompletableFuture<Throwable> refused() {
     return refused;
@@ -219,8 +225,8 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the last report of the process that runs the given peer, or empty while no node has
-   * reported the peer's data directory.
+   * Returns the last report of the process that runs the given peer, or empty while this node
+   * accepts no process as the user of the peer's data directory (see {@link #update}).
    */
   public Optional<NodeReport> ownerOf(PeerId peer) {
     return Optional.ofNullable(state.owners().get(peer));
@@ -266,8 +272,9 @@ public final class KnownPlacement implements PeerLocator {
   /**
    * Returns true for a machine group (a group that runs a state machine of the application) that is
    * still being bootstrapped, or whose state machine is initialized on too few nodes for a quorum.
-   * Such a group must not keep this node from being ready. A rollout that adds or removes the state
-   * machine updates the next node only when this node is ready, so it could then never continue.
+   * Such a group must not keep this node from being ready. Otherwise a rolling update that adds or
+   * removes the state machine would never finish, because it updates the next node only when this
+   * node is ready.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

@@ -102,8 +102,9 @@ public final class OwnDataDir {
   }
 
   /**
-   * Returns true if the directory had not received its replicas yet when the node started, for
-   * example because the disk is new. This method may be called on any thread.
+   * Returns true if the directory had not received its replicas yet (see {@link
+   * PlacementRules#isFilled}) when the node started, for example because the disk is new. This
+   * method may be called on any thread.
    */
   public boolean isNew() {
     return isNew;
@@ -234,7 +235,7 @@ public final class OwnDataDir {
   }
 
   /**
-   * The result of an attempt to delete a peer that has been moved away.
+   * The result of an attempt to delete a peer that the table no longer assigns to this directory.
    *
    * @param isDeleted true if the peer's data was deleted. False if the attempt failed, or if the
    *     group has not yet confirmed that it has removed the peer
@@ -303,8 +304,9 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes a peer whose machine group is no longer in the table, without asking the
-   * group for confirmation. No data that is still needed can be lost, because a group leaves the
-   * table only if an operator deletes it, or if it has never served requests.
+   * group for confirmation. The peer's data is no longer needed, because a group leaves the table
+   * only if it is deliberately deleted, if it has never served requests, or if an operator's
+   * loss-of-quorum recovery finds no surviving replica and lets the group start again without data.
    */
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas

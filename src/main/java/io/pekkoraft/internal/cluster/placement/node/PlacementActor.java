@@ -98,8 +98,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
   /**
-   * How long after obtaining its first table a node keeps contacting the seed nodes, even if it can
-   * already reach all data directories in the table.
+   * How long a node keeps contacting the seed nodes after {@link #firstTableAtNanos}, even if it
+   * can already reach all data directories in the table.
    */
   private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
 
@@ -359,7 +359,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /**
    * Returns true if no tick may be skipped. That is the case if this node is still starting, has
    * been rejected, is timing a condition for a warning in the {@link ThrottledLog}, has not joined
-   * the Pekko Cluster, or cannot reach a data directory that the table does not mark as lost.
+   * the Pekko Cluster, or cannot reach a data directory that the table does not mark as lost (no
+   * longer expected to return).
    */
   private boolean isWaiting() {
     return known.problem().isPresent()
@@ -467,8 +468,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     settings.nodeName(), LibraryVersion.VERSION, setup.cluster().appVersion()),
                 known.machines().names()),
             gossip.reached(nanoTime()));
-    // Fill in the present data directories last. This completes the report created above, which
-    // refers to this map rather than to a copy.
+    // Fill in the present (reachable and open) data directories last. This completes the report
+    // created above, which refers to this map rather than to a copy.
     nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
 
@@ -488,8 +489,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * Acts on the {@link DataDirCheck}: opens the data directory, keeps waiting, or rejects the node.
-   * If the node has no table yet, the method instead checks whether this node should create the
-   * first table of a new cluster.
+   * If the node is not rejected and has no table yet, the method checks whether this node should
+   * create the first table of a new cluster.
    */
   private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
     var oldest = oldestStoringMember(members);
@@ -516,10 +517,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * <ul>
    *   <li>If the table was loaded from disk, the {@linkplain #oldestStoringMember oldest storing
    *       member} of the node's Pekko Cluster must report a table with the same id.
-   *   <li>The table must record this node or its data directory. If no member of the Pekko Cluster
-   *       can be reached, another node forms a new cluster, after waiting until the nodes that the
-   *       table records must have stopped. This condition does not apply with the downing provider
-   *       of another library (see {@link ClusterJoiner#isKnownToFounders}).
+   *   <li>The table must record this node or its data directory. A node that later forms a new
+   *       Pekko Cluster in place of this one first waits until the recorded nodes must have
+   *       stopped. It would overlook a node that is not recorded, so an entity could run in both
+   *       clusters. This condition does not apply with the downing provider of another library (see
+   *       {@link ClusterJoiner#isKnownToFounders}).
    * </ul>
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
@@ -534,8 +536,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * Returns the report of the oldest reachable cluster member that may have a data directory, or
-   * empty until that member has sent a report. The member's placement table shows which event store
-   * this Pekko Cluster uses.
+   * empty until that member has sent a report. That member's placement table is taken to be the
+   * table that this Pekko Cluster uses.
    */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()
@@ -585,8 +587,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * <p>When this node learns that such a group has been deleted, it must know whether the deletion
    * came after the application's call of {@code ClusterRaft.init}. If this check has found the
    * group, the deletion came later, and the node unregisters the state machine. Otherwise the
-   * deletion may have come first. The call then asks for a new group, so the state machine stays
-   * registered (see {@link InitializedMachines#onGroupDeleted}).
+   * deletion may have come first. A call of {@code init} after a deletion means that the
+   * application wants a new group, so the state machine then stays registered (see {@link
+   * InitializedMachines#onGroupDeleted}).
    *
    * <p>The check needs a read through Raft. This node's table and the tables from gossip are not
    * sufficient, because even the node of a new leader of the placement group may have an outdated

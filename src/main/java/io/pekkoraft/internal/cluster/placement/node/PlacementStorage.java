@@ -20,8 +20,8 @@ public interface PlacementStorage {
    *
    * @param table the last placement table that the node has adopted
    * @param removed the peers that no longer belong in this data directory, but whose data may still
-   *     exist. Each entry consists of the group name and the directory's number, such as {@code
-   *     events-0/3}
+   *     exist. Each entry consists of the group name and the number under which the placement table
+   *     listed this directory, such as {@code events-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     public Saved {

@@ -12,9 +12,9 @@ package io.pekkoraft.internal.cluster.placement.node;
  */
 final class ReconcilePace<I> {
   /**
-   * The number of ticks without a change after which the actor starts to skip ticks. This period is
-   * longer than the timeouts that start with a change, so that skipped ticks do not delay them. An
-   * example is the time that {@code ClusterObserver} waits after a node has left the cluster.
+   * The number of ticks without a change after which the actor starts to skip ticks. This is 10
+   * seconds, so skipped ticks do not delay a shorter timeout that starts with a change of the
+   * inputs.
    */
   private static final int TICKS_UNTIL_STEADY = 40;
 

@@ -34,12 +34,14 @@ import org.slf4j.LoggerFactory;
  * group id. The placement table, which lists the data directories that hold each group's replicas,
  * records this as a new {@link RecoveryGeneration}. The node with the founding member {@linkplain
  * ReplicaRebuild rebuilds} that replica as the only voter of the new group. All other replicas of
- * the old group are outdated. Their nodes delete them before starting a new peer of the group, but
- * not until the new group has a leader, because they may be the last copies of the data.
+ * the old group are outdated, and their nodes delete them before starting a new peer of the group.
+ * These replicas may be the last copies of the data, so the deletion normally waits until the new
+ * group has a leader (see {@link #mayEraseWithoutLeader} for the exceptions).
  *
- * <p>The group id in a replica's journal shows whether the replica has been converted already, so
- * after a crash the step is simply repeated. The same mechanism also bootstraps a new machine group
- * (a group that runs a state machine of the application) on its first node.
+ * <p>The group id in a replica's Raft journal shows whether the replica already belongs to the new
+ * group, so a rebuild or deletion that a crash has interrupted is simply repeated. The same
+ * mechanism also bootstraps a new machine group (a group that runs a state machine of the
+ * application) on its first node.
  */
 final class RecoveredGroupCheck {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);
@@ -67,7 +69,8 @@ final class RecoveredGroupCheck {
   /**
    * Stops the replicas that are not yet known to have their group's current id (the id in its
    * {@link RecoveryGeneration}). If such a replica should run on this node, the method also starts
-   * to rebuild or delete it. The work is asynchronous, so call this method repeatedly.
+   * to check the replica's id, and to rebuild or delete the replica if the id differs. The work is
+   * asynchronous, so call this method repeatedly.
    *
    * @param startable the groups that should have a running replica in this data directory
    * @return the groups whose replicas must not start yet
@@ -143,8 +146,9 @@ final class RecoveredGroupCheck {
    *
    * <p>Erasing is safe in two cases. A peer that has never joined a group has no data, even if an
    * earlier start has stored its {@link PeerIdentity}. An outdated replica is no longer needed once
-   * the current group has completed a move, because the founding member's data has then been copied
-   * to another node. The table records this by setting {@link RecoveryGeneration#founder} to 0.
+   * the current group has completed a move that adds a replica, because the founding member's data
+   * has then been copied to another node. The table records this by setting {@link
+   * RecoveryGeneration#founder} to 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {

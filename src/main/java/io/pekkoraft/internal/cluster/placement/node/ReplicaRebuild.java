@@ -35,12 +35,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Converts a stopped replica into the only voter of a new Raft group. {@link RecoveredGroupCheck}
- * uses it after a loss-of-quorum recovery, for the surviving replica from which the group
+ * uses this record after a loss-of-quorum recovery, for the surviving replica from which the group
  * continues.
  *
  * <p>The new group starts with a snapshot of all data in the replica and with an empty log, so
  * replicas that are added later receive that snapshot. The rebuild takes effect with a single write
- * to the journal. If it is interrupted before that write, it can be repeated.
+ * to the replica's Raft journal, which stores its term, vote and log. If the rebuild is interrupted
+ * before that write, it can be repeated.
  */
 record ReplicaRebuild(
     ActorSystem<?> system, String group, PeerId peer, PeerSettings settings, GroupId newGroup) {
@@ -81,8 +82,9 @@ record ReplicaRebuild(
 
   /**
    * Applies the replica's whole log to the state machine. This includes the entries after the
-   * replica's commit index, because a lost leader may have committed them. If the replica's
-   * snapshot cannot be loaded, the method logs a warning and applies nothing.
+   * replica's commit index, because a former leader may have committed them. If the replica's
+   * snapshot cannot be loaded, the method logs a warning and applies nothing. The state machine
+   * then has only the data that it keeps in its own files.
    */
   private void applyWholeLog(
       Recovered journal, SnapshotStorage snapshots, StateMachine<?> machine) {

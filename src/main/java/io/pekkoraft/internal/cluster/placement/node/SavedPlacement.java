@@ -25,8 +25,8 @@ final class SavedPlacement {
   private Optional<Saved> saved;
 
   /**
-   * A peer that was moved away from this data directory. {@link #toString} returns the name under
-   * which {@link Saved#removed} lists the peer.
+   * A peer that the table no longer assigns to this data directory. {@link #toString} returns the
+   * name under which {@link Saved#removed} lists the peer.
    *
    * @param dataDir the number that this directory had in the placement table when the peer was
    *     assigned to it

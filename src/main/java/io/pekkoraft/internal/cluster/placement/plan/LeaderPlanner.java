@@ -124,8 +124,8 @@ public final class LeaderPlanner {
    *     even if it is longer
    * @param refused earlier transfers that have failed, or whose targets did not pass {@link
    *     #canTakeOver}. The planner chooses other groups or targets instead. While this set is not
-   *     empty, the planner plans only single transfers. Otherwise, if the last transfer of every
-   *     chain were rejected, the earlier transfers of the chains would move leaders back and forth
+   *     empty, the planner plans no chain of more than one transfer. If one transfer of each chain
+   *     kept failing, the other transfers would only move leaders back and forth
    */
   public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);
@@ -158,8 +158,9 @@ public final class LeaderPlanner {
   /**
    * Returns a chain of transfers that improves the balance, or an empty list if there is no such
    * chain. The most loaded data directories are tried first as the start of the chain. After the
-   * transfers, the first directory of the chain leads one group fewer, and the last directory leads
-   * one group more.
+   * transfers, the directory at the start leads one group fewer, and the directory at the end leads
+   * one group more. The list is in reverse order, beginning with the transfer to the directory at
+   * the end.
    */
   private List<Transfer> nextChain(Set<Transfer> refused) {
     return dataDirsByLoadDescending()

@@ -26,12 +26,15 @@ import java.util.function.Predicate;
  * MachinePlanner} create a new planner for each decision, and add the resulting moves to the {@link
  * PlacementTable}.
  *
+ * <p>A directory is <em>present</em> while its node is reachable and reporting. It is <em>lost</em>
+ * if it has been unreachable for so long that its replicas are re-created elsewhere, and
+ * <em>draining</em> while it is being emptied so that its node can be removed.
+ *
  * <p>The planner looks for moves in this order: remove surplus replicas, replace replicas on lost
- * directories, empty draining directories, add missing replicas, spread each group over the zones,
- * and balance the load by capacity. A replica is moved or added only while all directories of its
- * group are <em>present</em>, which means that their nodes are reachable and reporting. The
- * exception is a replica on a <em>lost</em> directory, which has been unreachable for so long that
- * its replicas are re-created elsewhere.
+ * directories, empty draining directories, add missing replicas, spread each group over the
+ * availability zones, and balance the load by capacity. A replica is moved or added only while all
+ * directories of its group are present. The exception is the move of a replica off a lost
+ * directory.
  *
  * <p>If the event store has only one event group (a Raft group that stores the journal's data), the
  * placement group (the Raft group that stores the placement table) <em>follows</em> that group to
@@ -107,7 +110,8 @@ final class MovePlanner {
    * Creates a planner for the event groups and the placement group. Machine groups are ignored.
    *
    * @param present the numbers of the data directories whose nodes are reachable and reporting
-   * @param movesPerNode the maximum number of concurrent moves from or to one directory
+   * @param movesPerNode the maximum number of concurrent moves from or to one directory that is not
+   *     lost
    */
   MovePlanner(PlacementTable table, Set<Integer> present, int movesPerNode) {
     this(

@@ -26,12 +26,13 @@ import java.util.stream.Stream;
  * crashes, its directory is away, but its replicas stay assigned to it, because the node may just
  * be restarting. After {@code lostAfter}, the directory is marked as <em>lost</em>, and moves are
  * planned that re-create its replicas on other nodes. A directory is <em>draining</em> while its
- * replicas are being moved away so that its node can be removed, and <em>drained</em> once it has
- * no replicas left.
+ * replicas are being moved away so that its node can be removed. A draining or lost directory is
+ * <em>drained</em> once it has no replicas left.
  *
  * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
- * @param movesPerNode the maximum number of concurrent moves from or to one directory
+ * @param movesPerNode the maximum number of concurrent moves from or to one directory that is not
+ *     lost
  */
 public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /** The maximum number of replicas of a group. */
@@ -201,8 +202,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns the numbers in {@code present} whose data directories may hold replicas, that is, are
-   * neither draining nor lost.
+   * Returns the numbers in {@code present} whose data directories may receive replicas, that is,
+   * are neither draining nor lost.
    */
   static Set<Integer> storing(PlacementTable table, Set<Integer> present) {
     return present.stream()
@@ -247,9 +248,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if the placement of replicas has settled: no move is in progress, all groups have
-   * the required number of replicas on data directories that are up and present, and no replica of
-   * an event group or of the placement group has to move.
+   * Returns true if the placement of replicas has settled: no move is in progress, the table lists
+   * all present data directories, all groups have the required number of replicas on directories
+   * that are present and neither draining nor lost, and no replica of an event group or of the
+   * placement group has to move.
    *
    * @param presentIds the ids of the data directories whose nodes are reachable and reporting,
    *     including directories that are not in the table yet
@@ -401,10 +403,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * toward the total. It is enough that either more than half of all directories are present, or
    * more than half of the directories that have replicas.
    *
-   * <p>The second condition covers nodes that joined only briefly and left a directory without
-   * replicas in the table. Without it, three finished batch jobs next to three nodes with replicas
-   * would look like a permanent outage. No directory is marked as lost without a majority, so no
-   * failed node would ever be replaced.
+   * <p>The second condition covers nodes that joined only briefly, such as batch jobs, and left a
+   * directory without replicas in the table. Without this condition, three such directories next to
+   * three running nodes would look like a permanent outage. No directory is marked as lost without
+   * a majority, so no failed node would ever be replaced.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

@@ -35,8 +35,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  *
  * <p>A directory is assigned a number when it is added to the table, and numbers are never reused.
  * The number determines the id of the directory's peers: in every group, the peer on directory 3 is
- * {@code s3}. A node that has lost its directory therefore never starts a new, empty peer under the
- * id of a lost peer.
+ * {@code s3}. If a node loses its disk, its new directory gets a new number, so an empty peer never
+ * starts under the id of a lost peer.
  *
  * @param id an identifier that distinguishes tables that were created independently of each other
  * @param version a number that increases with each change. It is 0 until the placement group has
@@ -44,27 +44,27 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param formatVersion the active version of the storage and network formats. No node writes or
  *     sends a newer format
  * @param paused whether the moving of replicas and leaders is paused
- * @param replicas the number of replicas that each group should have. The value 0, which the table
- *     of a single JVM uses, leaves each group at its current size
+ * @param replicas the number of replicas that each group should have. The value 0 leaves each group
+ *     at its current size, and is used when the library runs in a single JVM without a cluster
  * @param highestDataDirNumber the highest number that has been assigned to a directory so far
  * @param dataDirs the data directories, by number
  * @param groups the numbers of the directories that hold the replicas of each group, by group name
- * @param moves the replica moves that are in progress. The target directory of a move is not listed
- *     in {@code groups} until the move completes
+ * @param moves the {@linkplain Move moves} of replicas that are in progress. The target directory
+ *     of a move is not listed in {@code groups} until the move completes
  * @param recoveries the results of loss-of-quorum recoveries, in which an operator lets a group
  *     continue from one surviving replica
  * @param eventGroupCount the number of event groups, which never changes. It is 0 if the cluster
  *     runs without the journal
  * @param evictions the latest {@link Eviction#MAX_KEPT} decisions to remove a node from the Pekko
  *     Cluster, oldest first
- * @param members the members of the only valid Pekko Cluster or, before that cluster exists, the
- *     node that may bootstrap it. Members are recorded only if the library's downing provider is
- *     used
+ * @param members the members of the Pekko Cluster or, before that cluster exists, the node that may
+ *     bootstrap it. The members of any second Pekko Cluster are evicted. Members are recorded only
+ *     if the library's downing provider is used
  * @param replacedMembers the members of the previous Pekko Cluster. The node in {@code members}
  *     waits for their member leases (their time-limited rights to stay in that cluster) to expire
  *     before it bootstraps a new cluster. The list is empty once the new cluster exists
- * @param machines the state of each machine group, by name. In a cluster, a machine group is also
- *     listed in {@code groups} once its founding member has been chosen
+ * @param machines the lifecycle state of each machine group, by name. In a cluster, a machine group
+ *     is also listed in {@code groups} once the directory for its first replica has been chosen
  */
 public record PlacementTable(
     String id,
@@ -129,8 +129,8 @@ public record PlacementTable(
     /**
      * The data directory is considered lost, so its replicas are re-created on other directories.
      * This happens when the directory has been unreachable for the time in the {@code lost-after}
-     * setting, when its node has returned with an empty directory, or when a loss-of-quorum
-     * recovery abandons it.
+     * setting, when its node has returned with an empty directory, or when an operator declares it
+     * lost, for example in a loss-of-quorum recovery.
      */
     LOST,
     /** The data directory was lost while it was draining. If it returns, it continues to drain. */
@@ -357,8 +357,9 @@ public record PlacementTable(
   }
 
   /**
-   * Returns true if a loss-of-quorum recovery has permanently abandoned the data directory with the
-   * given id.
+   * Returns true if the data directory with the given id is <em>abandoned</em>: a loss-of-quorum
+   * recovery has declared it permanently lost. Unlike other lost directories, it must never be used
+   * again.
    */
   public boolean isAbandoned(String dataDirId) {
     return recoveries.abandoned().contains(dataDirId);
@@ -366,9 +367,10 @@ public record PlacementTable(
 
   /**
    * Returns true if a data directory is only a placeholder in the given group. A group that was
-   * recovered after a loss of quorum starts with a single real replica. The table fills the group's
-   * other positions with abandoned directories, which ordinary moves then replace. A placeholder is
-   * not a voter.
+   * recovered after a loss of quorum starts with a single real replica. So that the group keeps its
+   * size in {@code groups}, the table lists {@linkplain #isAbandoned abandoned} directories in
+   * place of the missing replicas. Moves then replace these placeholders with real replicas, as
+   * they replace any lost directory. A placeholder is not a voter.
    */
   public boolean isPlaceholder(String group, int dataDir) {
     return recoveries.generations().containsKey(group) && isAbandoned(dataDirs.get(dataDir).id());
@@ -394,13 +396,13 @@ public record PlacementTable(
 
   /**
    * Returns the number of replicas that a group should have. This is {@code replicas}, except that
-   * the placement group has at least five replicas if there are several event groups and at least
-   * five data directories are up.
+   * the placement group has at least five replicas in a cluster with several event groups and at
+   * least five data directories that are up.
    *
-   * <p>In such a cluster, the event groups are on different nodes, so some of them still have a
-   * quorum after two nodes fail. The placement group must then keep its quorum too. It renews the
-   * member leases (the time-limited rights to stay in the Pekko Cluster), and a node whose lease
-   * expires shuts down.
+   * <p>In such a cluster, the event groups do not all use the same nodes, so some of them may still
+   * have a quorum after two nodes fail. The placement group must then keep its quorum too. The
+   * nodes need that quorum to renew their member leases (their time-limited rights to stay in the
+   * Pekko Cluster), and a node whose lease expires shuts down.
    */
   public int replicasOf(String group) {
     var needsMore =
@@ -631,9 +633,9 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     if (!move.hasTarget()) {
-      // Do not record in the recovery history that the group has been bootstrapped, as is done
-      // below. Only a move that adds a replica proves that, because a move without a target may
-      // just remove a placeholder (see isPlaceholder).
+      // A move that adds a replica proves that a recovered group is running, which the call of
+      // founded below records. A move without a target does not prove that, because it may just
+      // remove a placeholder (see isPlaceholder).
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());
@@ -671,8 +673,8 @@ public record PlacementTable(
   }
 
   /**
-   * Returns a table that records the eviction of a node incarnation from the Pekko Cluster. Returns
-   * this table if it already contains an eviction of that incarnation.
+   * Returns a table that records the eviction of one run of a node (a {@link NodeIncarnation}) from
+   * the Pekko Cluster. Returns this table if it already contains an eviction of that incarnation.
    */
   public PlacementTable withEviction(
       NodeIncarnation node, Eviction.Reason reason, long timeMillis) {

@@ -23,19 +23,21 @@ import java.util.stream.Collectors;
  * decides which groups are affected and from which surviving replica each of them continues. Writes
  * that the chosen replica does not have are lost.
  *
- * <p>For example, a group has replicas on the data directories 1, 2 and 3, and the operator
- * declares 2 and 3 lost. The replica on directory 1 becomes the only founding member of a new Raft
- * group with the same name and a new group id. Ordinary replica moves then restore the full number
- * of replicas.
+ * <p>The {@link PlacementTable} identifies the storage of each node, its data directory, by a
+ * number. For example, a group has replicas on the data directories 1, 2 and 3, and the operator
+ * declares 2 and 3 lost. The replica on directory 1 becomes the <em>founding member</em>, that is,
+ * the only initial member of a new Raft group with the same name and a new group id. Ordinary
+ * {@linkplain PlacementTable.Move moves} then restore the full number of replicas.
  *
  * <p>The design follows CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
  *
  * @param lost the numbers of the data directories that the operator has declared permanently lost
  * @param statuses the statuses of the peers that responded, by group
- * @param outdated the stopped replicas that an earlier recovery did not choose, by group. They are
- *     listed only for groups that have since lost the founding member of that recovery, because
- *     they may then be the last copies of the data. Their statuses contain only the last log
- *     position and whether the replica has lost data
+ * @param outdated the statuses of the replicas that an earlier recovery did not choose, and that
+ *     are stopped but not yet deleted, by group. They are listed only for a group that has lost the
+ *     founding member of that recovery before a second replica was added, because they may then be
+ *     the last copies of the data. These statuses contain only the last log position and whether
+ *     the replica has lost data
  */
 public record QuorumRecovery(
     PlacementTable table,
@@ -43,9 +45,10 @@ public record QuorumRecovery(
     Map<String, Map<PeerId, RaftStatus>> statuses,
     Map<String, Map<PeerId, RaftStatus>> outdated) {
   /**
-   * Ranks replicas by their data, with the best replica last. A replica that has a usable state, so
-   * that no entries are missing between its applied state and the start of its log, ranks higher.
-   * After that, the more up-to-date log ranks higher (§5.4.1).
+   * Ranks replicas by their data, with the best replica last. A replica with a usable state ranks
+   * higher than a replica without one. The state is usable if no entries are missing between the
+   * last applied entry and the start of the log. After that, the more up-to-date log ranks higher
+   * (§5.4.1).
    */
   private static final Comparator<RaftStatus> BY_DATA =
       Comparator.comparing(QuorumRecovery::hasState)
@@ -62,10 +65,11 @@ public record QuorumRecovery(
   public record Choice(String group, int founder, Optional<RaftStatus> survivor) {}
 
   /**
-   * Returns a decision for each group that this recovery handles, which are the groups that can no
-   * longer elect a leader. A machine group (a group that runs a state machine of the application)
-   * with an unresponsive replica is left out if other groups can be recovered first. The operator
-   * must then run another recovery for that group.
+   * Returns a decision for each group that can no longer elect a leader, with two exceptions for
+   * machine groups (groups that run a state machine of the application). A machine group that is
+   * still {@linkplain PlacementTable#isForming forming} has no data, and is always left out. A
+   * machine group with an unresponsive replica is left out if other groups can be recovered first.
+   * The operator must then run another recovery for that group.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
    *     respond, or if no data directory is left
@@ -92,8 +96,8 @@ public record QuorumRecovery(
 
   /**
    * Returns true if nothing is known about the data of a group's replica on the given data
-   * directory. That is the case if the replica has not responded or is still reading its journal,
-   * and {@link #outdated} lists no replica on that directory.
+   * directory. That is the case if the replica has not responded or is still loading its stored
+   * state, and {@link #outdated} lists no replica on that directory.
    */
   private boolean isSilent(String group, int dataDir) {
     return status(group, dataDir).isEmpty() && outdatedReplica(group, dataDir).isEmpty();

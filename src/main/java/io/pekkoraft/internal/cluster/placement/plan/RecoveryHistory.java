@@ -10,14 +10,14 @@ import java.util.TreeSet;
 /**
  * The part of the {@link PlacementTable} that records the results of loss-of-quorum recoveries.
  * Such a recovery (see {@link QuorumRecovery}) continues a Raft group from one surviving replica
- * under a new group id. Nodes use this record to recognize replicas and data directories from
- * before the recovery, which must not run again.
+ * under a new group id. Nodes use this record to recognize the replicas with an earlier group id
+ * and the lost data directories, neither of which may be used again.
  *
- * @param generations the current recovery generation of each group that has ever been recovered, by
- *     group name. Machine groups, which run the application's own state machines, are bootstrapped
- *     by the same mechanism, so a new machine group also has an entry
- * @param abandoned the ids of the data directories that a recovery has abandoned, and that must not
- *     be used again
+ * @param generations the latest {@link RecoveryGeneration} of each group that has been recovered,
+ *     by group name. Machine groups, which run the application's own state machines, are
+ *     bootstrapped by the same mechanism, so a new machine group also has an entry
+ * @param abandoned the ids of the data directories that a recovery has declared permanently lost,
+ *     and that must not be used again
  */
 public record RecoveryHistory(
     SortedMap<String, RecoveryGeneration> generations, SortedSet<String> abandoned) {

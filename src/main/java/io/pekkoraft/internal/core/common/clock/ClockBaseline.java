@@ -75,13 +75,13 @@ public final class ClockBaseline {
 
   /**
    * An origin of the cluster time, together with its history. The three timestamps are in
-   * microseconds since 1970, as measured by this baseline.
+   * microseconds since 1970, and are computed as the monotonic clock plus this origin.
    *
    * @param origin the value to add to the monotonic clock to obtain the time
    * @param observedSince when any node first observed this origin. Nodes that agree on the origin
    *     adopt the earliest value, so the value also identifies the baseline across nodes
-   * @param trustedSince when the settling time of this baseline is over. The first baseline after a
-   *     start has no settling time and is trusted immediately
+   * @param trustedSince when the settling time of this baseline is over. The first baseline after
+   *     the nodes start has no settling time and is trusted immediately
    * @param start when the current period of this baseline started. This equals {@code
    *     observedSince}, unless the clocks have switched to another baseline and later returned, in
    *     which case it is the time of the return

@@ -38,8 +38,8 @@ import org.apache.pekko.actor.typed.Extension;
  *   <li><b>Against the monotonic clock.</b> Most clocks may jump together, for example after a
  *       fault of their NTP server, and a single JVM has no other node to ask. {@link ClockBaseline}
  *       therefore extrapolates the earlier cluster time with the monotonic clock. The result is the
- *       <em>baseline time</em>, which follows a jump only after the new time has lasted for 15
- *       minutes.
+ *       <em>baseline time</em>, which normally follows a jump only after the new time has lasted
+ *       for 15 minutes.
  * </ol>
  *
  * <p>A reading is <em>trusted</em> if there is a cluster time and it matches the baseline time.
@@ -77,7 +77,8 @@ public final class ClusterClock implements Extension {
 
   /**
    * How long the cluster time must run without a further jump before a jump is accepted and the
-   * time is trusted again.
+   * time is trusted again. A jump back to the previous baseline, or to a baseline that other nodes
+   * have long used, is accepted immediately (see {@link ClockBaseline}).
    */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
@@ -327,7 +328,7 @@ public final class ClusterClock implements Extension {
 
   /**
    * Returns the baseline time in microseconds since 1970. The baseline time ignores a jump of the
-   * clocks until {@link #SETTLING_TIME} has passed.
+   * clocks until the jump is accepted, which normally takes {@link #SETTLING_TIME}.
    */
   public long baselineMicros() {
     return now().baselineMicros();
@@ -352,13 +353,12 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Returns the time since which the current baseline has been continuously observed by at least
-   * one running node, as a baseline time in milliseconds since 1970. Returns the current time if
-   * there is no baseline yet.
+   * Returns the time at which any node first observed the current baseline, as a baseline time in
+   * milliseconds since 1970. Returns the current time if there is no baseline yet.
    *
    * <p>Monotonic clocks have measured the whole period since the returned time, so that period has
-   * really elapsed and is not the effect of a clock jump. A rolling restart preserves the value,
-   * and a restart of all nodes resets it.
+   * really elapsed and is not the effect of a clock jump. The nodes pass the value on to each
+   * other, so a rolling restart preserves it, and a simultaneous restart of all nodes resets it.
    */
   public synchronized long observedSinceMillis() {
     var now = decide();

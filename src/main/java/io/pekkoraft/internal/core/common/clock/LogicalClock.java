@@ -6,10 +6,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * A Lamport clock that holds the highest event store offset that this node has assigned, promised
- * or received from another node. The event store is the replicated journal, and an offset is the
- * position of a write in the order of all its writes. A promised offset is a watermark: a guarantee
- * to readers that no further write of a Raft group will be assigned an offset at or below it.
+ * A Lamport clock that holds the highest event store offset that this node knows of. The event
+ * store is the replicated journal, and an offset is the position of a write in the order of all its
+ * writes. Besides the offsets of writes, the clock also observes watermarks. A watermark is an
+ * offset at or below which one Raft group of the event store has promised to commit no further
+ * write.
  *
  * <p>Nodes attach the value to certain requests and responses (see {@code ClockedCalls}), and
  * {@code HybridClock} uses it as a lower bound for new offsets. A write that follows such a message

@@ -20,9 +20,10 @@ import java.util.Map;
  * different orders. As a consequence, two lists that differ only in their order also have equal
  * digests.
  *
- * <p>A field of a bean or a record that is null, false, zero or empty is treated as absent. During
- * a rolling upgrade, peers with the old version of a class do not have the fields that the new
- * version has added, and the digests of old and new peers must still be equal.
+ * <p>A field of a bean or a record that is null, false, zero or empty is treated as absent. The
+ * reason is a rolling upgrade in which the new version of a class adds a field. As long as that
+ * field has such a default value, the upgraded peers compute the same digest as the old peers,
+ * which lack the field.
  */
 final class DigestGenerator extends GeneratorBase {
   /** The multiplier of the FNV-1a hash. */

@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
  */
 final class IterationOrder {
   /**
-   * Matches the names of the classes whose iteration order is unspecified although their names do
-   * not contain "Hash". The wrappers from {@code java.util.Collections} also match, so they count
-   * as ordered only if the spliterator of the wrapped collection reports an order.
+   * Matches the names of further classes whose iteration order is unspecified, besides those with
+   * "Hash" or "Priority" in their names. The wrappers from {@code java.util.Collections} also
+   * match, so they count as ordered only if their spliterator reports an order.
    */
   private static final Pattern UNSPECIFIED =
       Pattern.compile(
@@ -71,10 +71,10 @@ final class IterationOrder {
   }
 
   /**
-   * Returns true if the container is a linked or sorted set or map. These are the only sets and
-   * maps whose order was checked by version 0.3.0 of this library. {@link
-   * ReadBackComparison#differenceOfState} applies that more lenient rule to a state that the
-   * application has bound to a Jackson serializer itself.
+   * Returns true if the container is a linked or sorted set or map. Version 0.3.0 of this library
+   * checked the order of no other sets and maps. {@link ReadBackComparison#differenceOfState} keeps
+   * that limitation for a state that uses the application's own binding to a Jackson serializer
+   * instead of {@code CborSerializable}.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

@@ -98,14 +98,15 @@ public final class ReadBackComparison {
   private final boolean isOfMarker;
 
   /**
-   * The purpose of a comparison, which determines how strict it is. {@code REPORT} applies all
-   * checks, {@code STATE} is for the state of a state machine, and {@code ROW} is for a row of a
+   * The purpose of a comparison, which determines how strict it is. {@code REPORT} is the
+   * strictest, {@code STATE} is for the state of a state machine, and {@code ROW} is for a row of a
    * view.
    *
-   * <p>Version 0.3.0 of this library checked fewer properties of collections. If the application
-   * has bound a state or a row to a Jackson serializer itself, {@code STATE} and {@code ROW} omit
-   * the newer checks, so that an upgrade does not break a working application. {@link
-   * #differenceOfState} and {@link #differenceOfRow} describe what is compared.
+   * <p>Version 0.3.0 of this library checked fewer properties of collections. If a state or a row
+   * uses the application's own binding to a Jackson serializer instead of {@code CborSerializable},
+   * {@code STATE} and {@code ROW} omit the newer checks, so that an upgrade does not break a
+   * working application. {@link #differenceOfState} and {@link #differenceOfRow} describe what is
+   * compared.
    */
   private enum Purpose {
     REPORT,
@@ -144,10 +145,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. It accepts a
-   * date or time that the serializer has rounded or converted to another time zone, as
-   * {@code @JsonFormat} can request. If the application has bound the row to a Jackson serializer
-   * itself, sets and maps are compared only by their elements, and not by their order.
+   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. Dates and times
+   * are compared only by their class, because {@code @JsonFormat} can make the serializer round
+   * them or convert them to another time zone. An {@code EnumSet} or {@code EnumMap} may be read
+   * back as an ordinary collection. If the row uses the application's own binding to a Jackson
+   * serializer instead of {@code CborSerializable}, sets and maps are compared only by their
+   * elements, and not by their order.
    */
   public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -243,7 +246,8 @@ public final class ReadBackComparison {
    * an empty {@code EnumSet} but throws for any other empty set, so the handler would fail only on
    * a peer that has restarted from a snapshot.
    *
-   * <p>A row of a view may change in this way, because all its readers see the same stored copy.
+   * <p>The check applies only to values that use the serializer for {@code CborSerializable}. It
+   * does not apply to a row of a view, because all readers of a row see the same stored copy.
    */
   private Optional<String> lostEnumCollection(Object written, Object read) {
     if (!isOfMarker || purpose == Purpose.ROW) {
@@ -291,10 +295,11 @@ public final class ReadBackComparison {
    * current elements happen to be in the right order. Without this check, the result of the
    * comparison would depend on the hash codes of the elements.
    *
-   * <p>The state of a state machine is immutable, so a command handler copies a JDK collection into
-   * a class of its own choice before it adds an element. Only the order of the current elements
-   * matters in that case. A handler adds directly to an immutable collection such as a Scala
-   * collection, whose class therefore also determines the position of all later elements.
+   * <p>A JDK collection with fewer than two elements always passes. The state of a state machine is
+   * immutable, so a command handler copies such a collection into a class of its own choice before
+   * it adds an element. In contrast, a handler adds directly to an immutable collection such as a
+   * Scala collection, so the class of the copy determines the position of all later elements. Such
+   * a copy must therefore be ordered whatever its size, and sorted if the original is sorted.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * which class to create when it reads that field. Without this check, such a mistake would appear
  * only when a peer restarts from a snapshot, perhaps weeks later.
  *
- * <p>The test kit, the simulator and real peers all use this class, so they reject the same values
- * with the same message. {@link ReadBackComparison} decides whether two values are the same.
+ * <p>The test kit and real peers both use this class, so they describe a mistake with the same
+ * message. {@link ReadBackComparison} decides whether two values are the same.
  */
 public final class RoundTrip {
   private static final String GUIDE = " See docs/raft/state-machines.md#serialization";
@@ -70,11 +70,12 @@ public final class RoundTrip {
   }
 
   /**
-   * Like {@link #requireSame}, but for the state of a state machine. If the application has bound
-   * the state to a Jackson serializer itself, some differences in collections are tolerated,
-   * because version 0.3.0 of this library did not check for them and an upgrade must not break a
-   * working application (see {@link ReadBackComparison#differenceOfState}). Such a difference is
-   * logged as a warning instead of causing an exception, once for each state class.
+   * Like {@link #requireSame}, but for the state of a state machine. If the state uses the
+   * application's own binding to a Jackson serializer instead of {@code CborSerializable}, some
+   * differences in collections are tolerated, because version 0.3.0 of this library did not check
+   * for them and an upgrade must not break a working application (see {@link
+   * ReadBackComparison#differenceOfState}). Such a difference is logged as a warning instead of
+   * causing an exception, once for each state class.
    */
   public static void requireSameState(Serializer serializer, Object written, @Nullable Object read)
       throws RoundTripException {

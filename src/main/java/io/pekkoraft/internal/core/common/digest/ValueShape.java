@@ -35,16 +35,19 @@ sealed interface ValueShape {
   Set<String> SCALAR_PACKAGES = Set.of("java.math", "java.time", "scala.math");
 
   /**
-   * A value without parts: a boxed primitive, another number, a string, a date or time, or an enum
-   * constant.
+   * A value without parts: a boxed primitive, a string, an enum constant, or a number or time from
+   * one of the {@link #SCALAR_PACKAGES}.
    */
   record Scalar() implements ValueShape {}
 
-  /** An object that has a custom Jackson serializer, so that its parts are unknown. */
+  /**
+   * An object that Jackson does not write property by property, for example because it has a custom
+   * serializer. Its parts are therefore unknown.
+   */
   record Opaque() implements ValueShape {}
 
   /**
-   * A collection, a map or an array.
+   * A collection, a map or an array of objects.
    *
    * @param family the general kind of container. A value and its copy must be in the same family,
    *     but may have different classes, because the declared type of the field determines which
@@ -162,7 +165,8 @@ sealed interface ValueShape {
       }
       return new Composite(value.getClass(), parts, bean.usesObjectId());
     } catch (JsonMappingException e) {
-      // Jackson wrote the value with a custom serializer that is set on its property.
+      // Jackson cannot create a serializer for this class. It can still have written the value,
+      // with a custom serializer that is set on the property that holds the value.
       return new Opaque();
     }
   }

@@ -77,10 +77,12 @@ public final class DataDirectory {
    * Returns the {@code pekko-raft} configuration section, adjusted to the directories and the
    * journal that the actor system actually uses.
    *
-   * <p>The data directory is replaced by a temporary directory if the setting {@link #TEMPORARY} is
-   * on, or if the Raft peers store their logs in the in-memory journal of Pekko's persistence test
-   * kit. That journal is lost when the actor system terminates, so the peers' snapshot files, which
-   * are in the data directory, must be deleted at the same time.
+   * <p>The data directory is replaced by a temporary directory in two cases. The first is that the
+   * setting {@link #TEMPORARY} is on. The second is that Pekko's default journal is the in-memory
+   * journal of the persistence test kit, and {@code wal.journal-plugin-id} is {@code auto}. The
+   * Raft peers then store their logs in that journal. The logs are lost when the actor system
+   * terminates, so the peers' snapshot files, which are in the data directory, must be deleted at
+   * the same time.
    */
   public static Config settingsOf(ActorSystem<?> system) {
     var config = system.settings().config();

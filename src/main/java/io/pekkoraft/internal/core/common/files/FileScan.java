@@ -20,7 +20,8 @@ public interface FileScan {
 
   /**
    * Returns a description of the most recent corruption that this scan has found and that has not
-   * been repaired, or empty if there is no such corruption.
+   * been repaired, or empty if there is no such corruption. An implementation may instead report
+   * corruption by throwing from {@link #readNext}.
    */
   Optional<String> damage();
 }

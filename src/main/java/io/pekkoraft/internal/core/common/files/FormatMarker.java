@@ -11,16 +11,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of the file {@code format}, which records the format version of a node's data
- * directory and whether the directory belongs to a cluster node or to a single JVM. The marker
- * keeps a node from using data that it would misread, for example after a rollback to a release
- * that does not support the directory's format.
+ * The content of the file {@code format}, which records the {@linkplain FormatVersions format
+ * version} of a node's data directory and whether the directory belongs to a cluster node or to a
+ * single JVM. The marker keeps a node from using data that it would misread, for example after a
+ * rollback to a release that does not support the directory's format.
  *
- * <p>The file is written before any data, and is checked before any other file is opened. The
- * methods block, and throw an {@link UncheckedIOException} if the disk fails.
+ * <p>The file is written before any data, and is checked before the data is read. The methods
+ * block, and throw an {@link UncheckedIOException} if the disk fails.
  *
- * @param mode how the event store that uses the directory runs, or null until an event store has
- *     used the directory
+ * @param mode whether the directory belongs to a cluster node or to a single JVM, or null until
+ *     {@link #claim(Path, Mode)} has recorded that
  */
 public record FormatMarker(int version, @Nullable Mode mode) {
   public static final String FILE = "format";
@@ -42,8 +42,9 @@ public record FormatMarker(int version, @Nullable Mode mode) {
           .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL);
 
   /**
-   * Whether the event store runs in a single JVM or on a Pekko Cluster. The two modes use different
-   * Raft peers, so a node in one mode would not see the data that was written in the other mode.
+   * Whether a data directory belongs to a node of a Pekko Cluster, or to an event store (the
+   * replicated journal) that runs in a single JVM. The Raft peers have different ids in the two
+   * modes, so a node in one mode would not see the data that was written in the other mode.
    */
   public enum Mode {
     ONE_JVM(

@@ -48,9 +48,9 @@ public final class DeclaredType {
   }
 
   /**
-   * Returns true if the declared type is a collection, an optional value, an enum or a JDK class
-   * other than {@code Object}. Such types are not expected to have a serializer binding through a
-   * marker interface.
+   * Returns true if the declared type is a collection, a map, an array, an optional value, an enum
+   * or a JDK class other than {@code Object}. Such types are not expected to have a serializer
+   * binding through a marker interface.
    */
   public boolean isBuiltIn() {
     return type.isContainerType()
@@ -78,7 +78,9 @@ public final class DeclaredType {
 
   /**
    * Returns true if the declared type provides type arguments for {@code content}, which the
-   * runtime class of {@code content} does not reveal.
+   * runtime class of {@code content} does not reveal. Inside any {@code Optional} or {@code
+   * Option}, the declared type must be generic, and must be either the class of {@code content} or
+   * a sealed type.
    *
    * @param content a value that has been unwrapped with {@link #contentOf}
    */

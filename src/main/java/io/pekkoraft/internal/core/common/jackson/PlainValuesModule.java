@@ -138,9 +138,12 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * Replaces a sealed type with {@code Object} where a property has a custom format, so that
-     * Jackson does not expect a subtype name in the data. This is needed because, for a constructor
-     * parameter, Jackson ignores that {@link #findPropertyTypeResolver} has disabled subtype names.
+     * Replaces a sealed type with {@code Object} where a property has its own deserializer,
+     * serializer or converter (see {@link #hasOwnFormat}), so that Jackson does not expect a
+     * subtype name in the data. This is needed because, for a constructor parameter, Jackson
+     * ignores that {@link #findPropertyTypeResolver} has disabled subtype names. A sealed element
+     * type is replaced likewise if the property has its own deserializer or converter for the
+     * elements.
      */
     @Override
     public JavaType refineDeserializationType(
@@ -165,10 +168,10 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * Replaces a sealed element type with {@code Object} where a property has a custom format for
-     * its elements, so that Jackson does not write subtype names. This is needed because the
-     * serializer of a collection ignores that {@link #findPropertyContentTypeResolver} has disabled
-     * subtype names.
+     * Replaces a sealed element type with {@code Object} where a property has its own serializer,
+     * deserializer or converter for its elements, so that Jackson does not write subtype names.
+     * This is needed because the serializer of a collection ignores that {@link
+     * #findPropertyContentTypeResolver} has disabled subtype names.
      */
     @Override
     public JavaType refineSerializationType(
@@ -210,8 +213,9 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * Returns true if a property has a sealed type and specifies its own serializer, deserializer
-     * or converter in an annotation.
+     * Returns true if a property has a sealed type for which this module would write subtype names,
+     * but specifies its own serializer, deserializer or converter in an annotation. Returns false
+     * if the property has {@code @JsonTypeInfo}.
      */
     private boolean hasOwnFormat(MapperConfig<?> config, Annotated property, JavaType type) {
       var annotations = config.getAnnotationIntrospector();

@@ -36,9 +36,10 @@ import scala.util.Try;
  * migrations, compression and allowed classes.
  *
  * <p>Version 0.3.0 of this library bound {@code CborSerializable} directly to {@code jackson-cbor},
- * and data from that version is still read by {@code jackson-cbor}. Pekko permits {@code
- * jackson-cbor} to deserialize those classes because they are bound to a subclass of Pekko's {@code
- * JacksonSerializer}.
+ * and data from that version is still read by {@code jackson-cbor}. For security, {@code
+ * jackson-cbor} deserializes only the classes that are explicitly allowed or are bound to a {@code
+ * JacksonSerializer}. This serializer extends {@code JacksonSerializer}, so the {@code
+ * CborSerializable} classes still pass that check.
  */
 public final class CborValueSerializer extends JacksonSerializer {
   /**

@@ -33,14 +33,14 @@ import scala.util.control.NonFatal;
 public abstract class DirectJournal extends AsyncWriteJournal {
   /**
    * For each persistent actor with a write request in flight, a future that completes when the
-   * actor's latest request has been answered.
+   * actor's latest request has been answered. The reply to the actor's next request waits for that
+   * future, because the actor matches replies to its persist handlers by their order.
    *
-   * <p>The replies to one actor must be sent in the order of its requests, because the actor
-   * matches replies to its persist handlers by their order. The actor sends its next request as
-   * soon as it receives {@code WriteMessagesSuccessful}, the first of the messages that answer a
-   * request. That message does not identify the actor's incarnation. A restarted actor can
-   * therefore mistake a reply to its previous incarnation for its own, and then has two requests in
-   * flight.
+   * <p>An actor can send a request before its previous request has been fully answered, in two
+   * ways. First, it sends the request as soon as it receives {@code WriteMessagesSuccessful}, which
+   * is only the first of the messages that answer a request. Second, that message does not say
+   * which incarnation of the actor it is for. A restarted actor can therefore mistake a reply to
+   * its previous incarnation for its own, and then has two requests in flight.
    */
   private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 
@@ -145,7 +145,8 @@ public abstract class DirectJournal extends AsyncWriteJournal {
               event.sender());
         }
         answered++;
-        // This envelope is not a write, but Pekko's marker for a deferred handler, so send it back.
+        // An envelope that is not a write is Pekko's marker for a deferred handler, and is sent
+        // back.
       } else {
         actor.tell(
             new JournalProtocol.LoopMessageSuccess(envelope.payload(), instance),

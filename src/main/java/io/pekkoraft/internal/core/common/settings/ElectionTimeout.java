@@ -37,8 +37,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * Returns the additional time that a peer waits before it becomes a candidate, if {@code rank}
-   * voters have a higher priority than the peer (see {@link LeaderPriorities}). The delay is at
-   * most {@code max}, so that a group soon has a leader when its preferred peers are down.
+   * voters have a higher priority than the peer (see {@link LeaderPriorities}). The delay is {@code
+   * rank} times the difference between {@code max} and {@code min}. It is capped at {@code max}, so
+   * that a group soon has a leader when its preferred peers are down.
    */
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
@@ -69,8 +70,8 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * Returns the election timeout to use after a running peer has sent no message for the duration
-   * {@code silence}. {@code min} is extended to twice that duration, but at most by the factor
-   * {@code maxExtensionFactor}.
+   * {@code silence}. {@code min} is extended to twice that duration if it is shorter, but at most
+   * by the factor {@code maxExtensionFactor}. {@code max} is extended in the same proportion.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);

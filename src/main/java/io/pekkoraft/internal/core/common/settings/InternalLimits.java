@@ -23,15 +23,16 @@ import java.util.function.BiFunction;
  * @param replication the limits for the messages in flight to a follower
  * @param quorumFirst whether a busy leader sends new entries immediately only to the fastest
  *     followers that form a quorum with it, and sends them to the other voters with its heartbeats.
- *     If empty, only the leaders of the event store (the Raft groups that store this library's
- *     replicated Pekko Persistence journal) do so
+ *     If this value is empty, only the leaders of the event store (the Raft groups that store this
+ *     library's replicated Pekko Persistence journal) work this way
  * @param maxPendingCommands the maximum number of commands that a leader has accepted but not yet
  *     answered
  * @param maxPendingBytes the maximum total size of the commands that a leader has accepted but not
  *     yet answered. If the maximum size of a single command is larger, that size is used instead
  * @param maxPendingReads the maximum number of unanswered reads at each peer
  * @param readIndexRefresh how often a follower requests a read index although no read is waiting,
- *     so that it can tell how stale its state is. Zero disables these requests
+ *     so that it can tell how stale its state is. Zero disables these requests. The peers of the
+ *     event store never send them
  * @param maxWriteBytes the maximum size of the entries in one write to the journal in which a peer
  *     stores its Raft log. A batch of entries that exceeds this size is written on its own
  * @param snapshotMinEntries the minimum number of entries between two snapshots, unless {@code
@@ -54,11 +55,10 @@ import java.util.function.BiFunction;
  * @param clientStartTimeout how long requests wait for the first leader of a group that has just
  *     been spawned, in addition to {@code client.timeout}. The extra time is needed because the
  *     peers must first open their journals, and a new group waits for all its nodes
- * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the number
- *     of waiting subscribers at which a peer admits no more. A subscriber receives the values that
- *     a state machine publishes, by sending a request (a poll) that waits at a peer until there are
- *     new values. With the default, these polls use at most a quarter of the requests that a node
- *     may have in flight
+ * @param maxSubscribers the maximum number of subscriptions of an actor system. A subscriber
+ *     receives the values that a state machine publishes. It requests them with polls, which wait
+ *     at a peer for new values. A peer also rejects new subscriptions while this number of polls is
+ *     waiting
  * @param subscriptionTimeout how long a subscription stays active while no peer answers its polls
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
  * @param stateCheckInterval how often the peers compare the states of their state machines while
@@ -102,7 +102,11 @@ public record InternalLimits(
     Backoff restartBackoff,
     NodeLimits node) {
 
-  /** The delay between two attempts to send a request while the group has no leader. */
+  /**
+   * The base delay before a client retries a request, for example while the group has no leader.
+   * Some clients double the delay after each failed attempt. The value also serves as an interval
+   * for polling.
+   */
   public static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
   /**

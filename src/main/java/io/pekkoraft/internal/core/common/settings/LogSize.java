@@ -6,10 +6,10 @@ import com.typesafe.config.ConfigValueFactory;
 /**
  * The two size limits of a peer's log whose settings accept the value {@code auto}.
  *
- * <p>For most groups, {@code auto} stands for a default size per group. The Raft groups of the
- * event store (the replicated journal, whose entities are spread over these groups) divide a larger
- * amount among themselves instead, because the fewer groups there are, the more of the store's
- * writes each group receives.
+ * <p>For most groups, {@code auto} stands for a default size per group. The exception is the event
+ * store, which holds the data of the library's replicated journal and spreads the entities over its
+ * Raft groups. The fewer groups it has, the more writes each group receives. For these groups,
+ * {@code auto} therefore stands for an equal share of a larger amount; see {@link #sharedAmong}.
  */
 public enum LogSize {
   /**
@@ -49,10 +49,10 @@ public enum LogSize {
 
   /**
    * Returns the section {@code pekko-raft} with each size that is {@code auto} replaced by the size
-   * for one group of the event store, which is the store's total amount divided by {@code groups}.
-   * The size is never less than the default for a group outside the event store. The sizes of very
-   * many groups may therefore add up to more than the total amount, which is acceptable because a
-   * node then hosts only some of these groups.
+   * for one group of the event store, which is the amount for the whole store (1 GiB for {@link
+   * #KEPT}, 2 GiB for {@link #MAX}) divided by {@code groups}. The size is never less than the
+   * default for a group outside the event store. The sizes of very many groups may therefore add up
+   * to more than the amount for the whole store.
    */
   public static Config sharedAmong(int groups, Config raft) {
     var shared = raft;

@@ -158,7 +158,8 @@ public record PeerSettings(
   /**
    * Settings of reads.
    *
-   * @param lease whether a leader may answer reads while it holds a lease
+   * @param lease whether a leader may answer reads without asking a quorum while it holds a lease,
+   *     which is a period in which its followers have promised not to elect another leader
    * @param maxClockDrift the maximum clock drift of any peer as a fraction (0.01 is 1 %), at least
    *     0 and less than 1
    */

@@ -6,14 +6,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The phases of Pekko's coordinated shutdown in which a node's peers withdraw from their groups:
- * they first transfer leadership, and the node then announces that it is leaving.
+ * they first transfer leadership, and the node then tells the other nodes that it is shutting down.
  *
  * <p>Only Pekko's predefined phases are used. Adding a phase would require changing one of Pekko's
  * configuration lists, and the application or the order of the class path could undo that change.
  *
  * @param lastUpload the phase for the node's final upload of recent writes to the archive (the
- *     cluster's continuous backup). In this phase, the application has stopped but the groups still
- *     have their quorums; empty if there is no such phase
+ *     cluster's continuous backup). In this phase, the application has stopped, but the node's
+ *     peers have not withdrawn yet. The value is empty if the peers withdraw at the start of the
+ *     shutdown
  */
 public record ShutdownPhases(
     Optional<String> lastUpload, String transferLeadership, String announceLeaving) {

@@ -5,12 +5,14 @@ import java.util.Collection;
 import java.util.function.DoubleSupplier;
 
 /**
- * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
+ * Decides when a peer takes a snapshot, and how much of the log it keeps afterward (§7).
  *
- * <p>The cost of a snapshot grows with the state. Writing a map of a million entries and reading it
- * back takes seconds, which is longer than a busy group needs for 100 000 commands. The interval
- * between snapshots therefore grows in proportion to the size of the last snapshot, which keeps the
- * cost per command constant (thesis §5.1.3).
+ * <p>The cost of a snapshot grows with the state. The interval between snapshots therefore grows in
+ * proportion to the size of the last snapshot, which keeps the cost per command constant (thesis
+ * §5.1.3).
+ *
+ * <p>Each peer also multiplies the thresholds that {@code maxEntries} and {@code maxBytes} define
+ * by its own {@link #intervalFactor}.
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
  *     minEntries}. If the last snapshot is larger than 1 MiB, the threshold is this number of
@@ -36,10 +38,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   private static final double MIN_INTERVAL_FACTOR = 0.5;
 
   /**
-   * The total size of the applied entries from which {@code minEntries} is scaled by the peer's
-   * {@link #intervalFactor}. It is the default for {@code maxBytes} multiplied by {@link
-   * #MIN_INTERVAL_FACTOR}. Below this size, the default for {@code maxBytes} makes a snapshot due
-   * on no peer.
+   * The total size of the applied entries at or above which {@code minEntries} is multiplied by the
+   * peer's {@link #intervalFactor}. The value is the default of {@code maxBytes} multiplied by
+   * {@link #MIN_INTERVAL_FACTOR}. With that default, no peer reaches its size threshold for a
+   * snapshot below this value.
    */
   private static final long LARGE_LOG_BYTES = 16 << 20;
 
@@ -130,9 +132,11 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    *
    * <p>All peers apply the same entries. With equal intervals, they would all write their snapshots
    * at the same time, and no quorum would run at full speed. Each voter therefore has a different
-   * factor: three voters use 1, 0.79 and 0.63. The ratios are irrational, so peers that have once
-   * taken a snapshot together do not stay in step. For example, all peers take a snapshot at once
-   * when the group switches to a new version of its state machine. A learner uses the factor 1.
+   * factor: three voters use 1, 0.79 and 0.63. A learner uses the factor 1.
+   *
+   * <p>Sometimes all peers do take a snapshot at the same entry, for example when the group
+   * switches to a new version of its state machine. The ratios between the voters' factors are
+   * irrational, so their later snapshots do not coincide regularly.
    */
   public static double intervalFactor(PeerId peer, Collection<PeerId> voters) {
     if (!voters.contains(peer)) {
@@ -148,8 +152,8 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * timer is a command that the state machine has scheduled for later, and each snapshot contains
    * all of them. The caller ignores the result if the peer has to free memory.
    *
-   * <p>Writing 100 000 timers takes about 50 ms of processor time, which a busy group would
-   * otherwise spend twice a second on each peer.
+   * <p>Without the postponement, the peers of a busy group would write all timers again and again.
+   * Writing 100 000 timers takes about 50 ms of processor time.
    *
    * @param timerBytes the size of the pending timers in bytes
    * @param intervalFactor supplies the peer's {@link #intervalFactor}, as in {@link #isDue}

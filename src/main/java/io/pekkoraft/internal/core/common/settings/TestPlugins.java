@@ -7,7 +7,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 /**
  * Detects a test that has overridden the application's persistence settings with Pekko's in-memory
  * plugins. In the actor system of such a test, this library does not open any file or port
- * automatically.
+ * automatically. The exception is a test that uses the library's cluster configuration without the
+ * replicated journal and sets {@code pekko-raft.temporary-data-dir}: its Raft node is started.
  */
 public final class TestPlugins {
   /** The ids of Pekko's journal plugins that keep their events in memory. */

@@ -66,8 +66,9 @@ public final class UnknownSettingsCheck {
   }
 
   /**
-   * Returns advice to rename the unknown keys that version 0.3.0 had in the section {@code
-   * event-store} and that are now in the section {@code placement}.
+   * Returns advice to rename each unknown key in the section {@code event-store} for which the
+   * section {@code placement} has a setting of the same name. Those settings were in {@code
+   * event-store} in version 0.3.0.
    */
   private static String adviceForMovedKeys(List<String> unknown) {
     var advice = new StringBuilder();

@@ -12,21 +12,20 @@ import java.util.function.Function;
  *
  * <p>Such work spends most of its time waiting for other nodes or for a rate limit. On a dedicated
  * thread it would need locks for its status, and it could not run in the single-threaded simulator.
- * A job therefore never waits: each step does what is possible now, and returns when the next step
- * is due. A {@link JobActor} runs the steps and owns the job's fields, whereas a unit test simply
- * calls {@link #step}.
+ * A job therefore never waits: each step does what is possible now, and returns a {@link Next} that
+ * says when the next step is due. A {@link JobActor} runs the steps and owns the job's fields,
+ * whereas a unit test simply calls {@link #step}.
  *
- * <p>For example, an erasure job, which removes the bytes of deleted data from the node's files, is
- * in the state "waiting for the archive". Its step checks whether the relevant writes have been
- * uploaded to the archive (the continuous backup). If they have not, the step returns {@code
- * Next.after(1 s)}. Otherwise the job enters the state "rewriting the files".
+ * <p>For example, suppose that a job is in a state in which it waits for a backup to end. Its step
+ * checks whether the backup is still running. If it is, the step returns {@link Next#after} with a
+ * short delay. Otherwise the job enters its next state.
  */
 public interface BackgroundJob {
   /**
-   * Performs a bounded amount of work, and returns when the next step is due. A step may read or
-   * write the disk or the object store, but must not wait for an actor or another node. Work that
-   * can take minutes, such as a compaction, must run on another thread, because the actor system
-   * cannot terminate during a step.
+   * Performs a bounded amount of work, and returns a value that says when the next step is due. A
+   * step may read or write the disk or the object store, but must not wait for an actor or another
+   * node. Work that can take minutes, such as a compaction, must run on another thread, because the
+   * actor system cannot terminate during a step.
    *
    * <p>A step may run earlier than the job requested, so each state must check its own condition.
    */

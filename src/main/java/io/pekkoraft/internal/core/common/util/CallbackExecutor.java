@@ -201,7 +201,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   private void beginBacklogCheck() {
     hasBacklog = true;
-    // This marker runs once all callbacks that are queued now have been taken from the queue.
+    // Add a callback that clears the flag. It runs once all callbacks that are queued now have been
+    // taken from the queue.
     callbacks.add(() -> hasBacklog = false);
     scheduleBacklogCheck();
   }

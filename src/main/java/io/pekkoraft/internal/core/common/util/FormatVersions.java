@@ -78,9 +78,9 @@ public record FormatVersions(int oldest, int newest) {
   }
 
   /**
-   * Checks only that {@code version} is not newer than this range, and throws like {@link #require}
-   * if it is. This check is for data that still records an older format version after the cluster
-   * has been upgraded, so that an old version is no error.
+   * Throws like {@link #require} if {@code version} is newer than this range, but accepts every
+   * older version. This check is for data that may still record an older format version after the
+   * cluster has been upgraded.
    */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));

@@ -16,13 +16,14 @@ import java.util.Locale;
  *       reads its files again.
  *   <li>The writer of an event group (a Raft group that stores a share of the persistent entities)
  *       is the actor that validates the group's write requests and proposes them. It discards its
- *       session and its queue, and registers as the writer again with a {@code BeginEpoch} command.
+ *       in-memory state, including its queue of requests, and registers with the group as its
+ *       writer again.
  *   <li>A replica of an event group stops its peer and reopens its RocksDB database.
  * </ul>
  *
- * <p>A checked condition must therefore hold for <em>every</em> input. A malformed message, a
- * corrupt file or an invalid argument from the application must be rejected with an ordinary error
- * instead. The message of a violation consists of a constant and numbers, so it cannot reveal the
+ * A checked condition must therefore hold for <em>every</em> input. A malformed message, a corrupt
+ * file or an invalid argument from the application must be rejected with an ordinary error instead.
+ * The message of a violation consists of a constant and numbers, so it cannot reveal the
  * application's data, and a check that passes allocates nothing.
  */
 public final class Invariant {

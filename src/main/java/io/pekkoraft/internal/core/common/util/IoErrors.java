@@ -9,10 +9,11 @@ import java.util.stream.Stream;
  * specific to one peer, whereas a failure that is caused by a command's content occurs on every
  * peer.
  *
- * <p>Many parsers throw an {@code IOException} for malformed input. Such an exception does not
- * count as an I/O error. A peer that fails to apply a command because of an I/O error applies no
- * later command until a retry succeeds. Malformed input fails on every peer and in every retry, so
- * one such command would stop the whole Raft group.
+ * <p>Many parsers throw an {@code IOException} for malformed input. The known types of such
+ * exceptions, which {@link #INPUT_ERRORS} lists, do not count as I/O errors. The reason is that a
+ * peer that fails to apply a command because of an I/O error applies no later command until a retry
+ * succeeds. Malformed input fails on every peer and in every retry, so if it counted as an I/O
+ * error, one such command would stop the whole Raft group.
  *
  * <p>Exception classes are matched by their simple names, because their libraries may be absent or
  * shaded.

@@ -38,7 +38,7 @@ public final class RaftDispatchers {
 
   /**
    * The dispatcher for the application's code in projections. That code may block indefinitely, so
-   * nothing else depends on this dispatcher.
+   * only projections use this dispatcher.
    */
   public static final DispatcherSelector PROJECTIONS =
       DispatcherSelector.fromConfig(PROJECTIONS_ID);

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 
 /**
  * Checks that the application uses supported versions of Pekko and Scala, and has the Pekko modules
- * that the library needs. The build in the repository's {@code stacks} directory tests the
+ * that the library needs. The repository's {@code stacks} directory contains the tests of the
  * supported versions.
  */
 public final class SupportedStack {

@@ -48,7 +48,8 @@ public interface SystemClock {
 
   /**
    * Returns the machine's wall-clock time in microseconds since 1970. This time may be wrong and
-   * may jump, so prefer {@code ClusterClock}, whose time is confirmed by a majority of the nodes.
+   * may jump, so prefer {@code ClusterClock}, which checks the time against the clocks of the other
+   * nodes.
    */
   default long wallMicros() {
     return EpochMicros.now();

@@ -32,10 +32,10 @@ import java.util.function.Function;
  * archive), and for the admin interface. Ids, terms and indexes are written as plain values, times
  * in ISO 8601 format, durations as milliseconds, and an empty {@code Optional} as {@code null}.
  *
- * <p>When reading, unknown fields are ignored, because a newer version may have added them. All
- * known fields are required, except for primitives and {@code Optional}s. A component that is added
- * to a record must therefore be a primitive or an {@code Optional}, so that older JSON remains
- * readable.
+ * <p>When reading, unknown fields are ignored, because a newer version may have added them. A known
+ * field may be missing only if its component is a primitive or an {@code Optional}, or is annotated
+ * with {@code JsonSetter(nulls = Nulls.AS_EMPTY)}. A component that is added to a record must be
+ * one of these, so that older JSON remains readable.
  */
 public final class RecordJson {
   private static final ObjectMapper MAPPER = builder().build();

@@ -16,10 +16,10 @@ import java.util.Optional;
  * the event store). Each type encodes its values as bytes that sort in the same order as the
  * values. The encodings are part of the format on disk.
  *
- * <p>An encoded value may be followed by further parts, or by the key of a row. Each encoding
- * therefore marks its own end; otherwise ("a", "z") would sort after ("ab", "c"). No encoding
- * starts with 0xff, so appending that byte to an encoded value gives an upper bound for all keys
- * that start with the value.
+ * <p>An encoded value may be followed by the further values of the same key or index entry and, in
+ * an index, by the key of the row. Each encoding therefore marks its own end; otherwise ("a", "z")
+ * would sort after ("ab", "c"). No encoding starts with 0xff, so appending that byte to an encoded
+ * value gives an upper bound for all keys that start with the value.
  */
 public enum ValueType {
   /**
@@ -51,8 +51,9 @@ public enum ValueType {
 
   /**
    * A decimal number, encoded as the sign, the position of the decimal point, the significant
-   * digits and a terminating zero byte. For example, 120 is encoded as "+", 3, "12". For a negative
-   * number, all bytes except the sign are inverted, because a greater magnitude must sort first.
+   * digits and a terminating zero byte. For example, 120 is 0.12 times 10^3, and is encoded as the
+   * positive sign, 3 and "12". For a negative number, all bytes except the sign are inverted,
+   * because a greater magnitude must sort first.
    */
   NUMBER {
     @Override

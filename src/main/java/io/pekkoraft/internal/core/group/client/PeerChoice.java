@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Chooses the peer that a {@link SubscriberActor} polls for notifications, which contain the values
  * that a group's state machine publishes while it applies commands.
  *
- * <p>The leader is preferred, because a follower may learn of a commit only with the next
+ * <p>The leader is preferred, because a follower may not learn of a commit until the next
  * heartbeat. Any peer can serve a subscription, however, so a subscriber that cannot reach the
  * leader keeps polling a follower. Each parameter named {@code now} is a reading of the same
  * monotonic clock, in nanoseconds.
@@ -34,8 +34,8 @@ final class PeerChoice {
   private final Map<PeerId, Long> backoffUntil = new TreeMap<>();
 
   /**
-   * For each peer that has not answered, the time before which that peer is asked only if no other
-   * peer is available.
+   * For each peer that has not answered or has answered with an unexpected error, the time before
+   * which that peer is asked only if no other peer is available.
    */
   private final Map<PeerId, Long> suspectUntil = new TreeMap<>();
 

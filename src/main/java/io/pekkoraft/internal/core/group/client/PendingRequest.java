@@ -108,9 +108,9 @@ public final class PendingRequest<A> {
     }
 
     /**
-     * Called when the request has timed out, or is abandoned because the client stops. Also called
-     * when a peer rejects the command with {@code CommandRefused} while another attempt may have
-     * taken effect.
+     * Called when the request has timed out, or is abandoned because the client stops. For the
+     * policy {@link Retry#UNTIL_DEADLINE}, this method is also called when a peer rejects an
+     * attempt with {@code CommandRefused} while another attempt may have taken effect.
      *
      * @param hadNoEffect true if it is certain that no attempt has taken effect or ever will
      * @param refusal the last error with which a peer rejected an attempt, if any
@@ -174,9 +174,9 @@ public final class PendingRequest<A> {
 
   /**
    * Returns true if the request may be sent only to a peer that is known to lead, and therefore
-   * must not be used to search for the leader. If a peer that is tried in the search did not
-   * answer, the outcome would be unknown, and a request with the policy {@link Retry#AT_MOST_ONCE}
-   * could not be retried.
+   * must not be used to search for the leader. The search may try a peer that does not answer. The
+   * outcome of the request would then be unknown, and the policy {@link Retry#AT_MOST_ONCE} would
+   * forbid a retry.
    */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
@@ -210,8 +210,8 @@ public final class PendingRequest<A> {
 
   /**
    * Reverses {@link #hold}, so that the retrier sends the request when it is due. Also resets the
-   * backoff, because the group applies the commands of a {@link CommandSequence} in order, and has
-   * rejected this command so far only because an earlier command was missing.
+   * backoff, because the group applies the commands of a {@link CommandSequence} in order, and may
+   * have rejected this command only because an earlier command was missing.
    */
   void release() {
     isHeld = false;

@@ -7,9 +7,9 @@ import java.util.Optional;
 /**
  * Chooses the peer for a read that any peer can answer, on behalf of the {@link RequestRetrier}.
  *
- * <p>The first attempt is sent to a peer in the client's actor system, which avoids the network.
- * Successive reads rotate among the local peers, or among all peers if no peer is local. Each retry
- * of a read is sent to the next peer in the list.
+ * <p>The first attempt is sent to a peer in the client's actor system if there is one, which avoids
+ * the network. Successive reads rotate among the local peers, or among all peers if no peer is
+ * local. For a retry of a read, this class chooses the next peer in the list.
  */
 final class ReadRotation {
   private final PeerTransport transport;

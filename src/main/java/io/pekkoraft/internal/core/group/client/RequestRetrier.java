@@ -212,9 +212,9 @@ public final class RequestRetrier {
 
   /**
    * Searches for the leader by sending {@code GetMembers}, which changes nothing and which only a
-   * leader can serve. The caller's {@code request} must not be retried, so it is not used for the
-   * search: if the chosen peer did not answer, the request's outcome would be unknown, even if that
-   * peer does not lead.
+   * leader can serve. The caller's {@code request} is not used for the search, because it must not
+   * be retried after an unknown outcome. It would therefore fail if the search tried a peer that
+   * does not answer, even if that peer does not lead.
    *
    * <p>If a search is already running and was last rejected with {@link Overloaded}, {@code
    * request} fails with that error.
@@ -355,7 +355,8 @@ public final class RequestRetrier {
       pending.remove(peerReply.request());
       request.failed(unknown);
     } else {
-      // The first retry is immediate, because usually the leader has only stepped down.
+      // The first retry is immediate, because an unknown outcome usually means only that the leader
+      // has stepped down.
       request.outcomeUnknown(
           peerReply.attempt(), request.failedAttempts() == 0 ? now : now + backoff(request));
       advance(peerReply.request());

@@ -35,14 +35,14 @@ import org.apache.pekko.pattern.StatusReply;
  * Runs one subscription to the notifications of a group, on behalf of a {@code NotificationSource}.
  * A notification contains the values that the state machine published while it applied one command.
  *
- * <p>The position of a subscription consists only of the group's id and a log index, and any peer
- * can serve that position. When the polled peer fails, the actor therefore continues with another
- * peer.
+ * <p>The position of a subscription consists only of the group's id and a log index, so it does not
+ * depend on a particular peer. When the polled peer fails, the actor therefore continues with
+ * another peer.
  *
  * <p>The actor first opens the subscription by sending the query {@link OpenSubscription}, which
  * returns the group's id and the current index. After that, each {@link Message#FETCH} makes the
- * actor poll until it receives a page that contains notifications. One request is in flight at a
- * time.
+ * actor poll until it receives a page that contains notifications. The actor waits for one reply at
+ * a time.
  */
 public final class SubscriberActor extends AbstractBehavior<Object> {
   /**
@@ -88,7 +88,10 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private boolean hasDemand;
   private long attempt;
 
-  /** The number of failed attempts since a peer last served the subscription. */
+  /**
+   * How many times the actor has found no peer that it could ask, since a peer last served the
+   * subscription. The backoff grows with this number.
+   */
   private int failures;
 
   private Optional<RaftException> failure = Optional.empty();
@@ -242,8 +245,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
               onReply(to));
     }
     // When resuming after an index, open with an atLeast read, which a peer answers only once it
-    // has applied that index. The read also validates the index: a peer rejects it as
-    // NO_SUCH_INDEX, but only after its leader has confirmed that the index does not exist.
+    // has applied that index. The read also validates the index: a peer that has caught up with the
+    // leader's commit index, and still has not applied the index, rejects the read with
+    // NO_SUCH_INDEX.
     var consistency =
         start.after().map(ReadConsistency::atLeast).orElseGet(ReadConsistency::linearizable);
     return setup

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  * Combines all features of a role (such as follower or leader) into one {@link PeerFeature}, so
  * that the role makes a single call at each hook. A feature is functionality beyond the Raft paper,
  * such as repairing lost data. Calls are forwarded to the features in a fixed order. An action is
- * forbidden if any feature forbids it, and a request for a reason returns the first reason that a
- * feature gives.
+ * forbidden if any feature forbids it. {@link #whyUnfit} and {@link #whyNotServing} return the
+ * first reason that a feature gives.
  */
 final class CombinedFeatures implements PeerFeature {
   private final PeerFeature[] features;

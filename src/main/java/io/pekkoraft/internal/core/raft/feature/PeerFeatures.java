@@ -166,7 +166,10 @@ public final class PeerFeatures {
     }
   }
 
-  /** Rejects the subscribers' polls that are still waiting. Called once, when the peer stops. */
+  /**
+   * Rejects the waiting requests of subscribers, which poll for the values that the state machine
+   * publishes (see {@link NotificationPolls}). Called once, when the peer stops.
+   */
   public void onPeerStop() {
     polls.abandon();
   }

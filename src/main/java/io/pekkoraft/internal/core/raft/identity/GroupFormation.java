@@ -254,11 +254,11 @@ public final class GroupFormation {
   }
 
   /**
-   * Bootstraps the group if this peer is the founding member with the lowest id, and the discovery
-   * request of every {@linkplain #awaitedFounders awaited founding member} lists the same
-   * incarnations that this peer knows. A request that lists other incarnations may be outdated: it
-   * may have been sent before another founding member changed its disk, so it does not prove that
-   * all disks are empty now.
+   * Bootstraps the group if this peer is a founding member with a lower id than every {@linkplain
+   * #awaitedFounders awaited founding member}, and the discovery request of each of those members
+   * lists the same incarnations that this peer knows. A request that lists other incarnations may
+   * be outdated: it may have been sent before another founding member changed its disk, so it does
+   * not prove that all disks are empty now.
    */
   private void foundIfAllAreEmpty() {
     var discoveredFounders = discoveredFounders();
@@ -365,8 +365,9 @@ public final class GroupFormation {
 
   /**
    * Returns whether a discovery request has shown that the sender of {@code groupDiscovered} no
-   * longer has the disk with which it bootstrapped the group. The caller then ignores the message,
-   * because the sender may bootstrap another group.
+   * longer has the incarnation that the group's initial configuration records for it, and so has
+   * lost its disk. The caller then ignores the message, because the sender may bootstrap another
+   * group.
    */
   private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
     var request = discoveryRequests.get(groupDiscovered.from());

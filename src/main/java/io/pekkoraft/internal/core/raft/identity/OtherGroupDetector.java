@@ -86,8 +86,9 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Records a message from a peer of another group. Publishes an {@code OtherGroupDetected} event
-   * and replies with {@code OtherGroup}, at most once a minute for each sender and group.
+   * Records a message from a peer of another group. At most once a minute for each sender and
+   * group, publishes an {@code OtherGroupDetected} event and replies with {@code OtherGroup}. A
+   * message that is itself an {@code OtherGroup} receives no reply.
    */
   public void heard(PeerEnvelope envelope) {
     var from = envelope.message().from();
@@ -148,9 +149,9 @@ public final class OtherGroupDetector {
 
   /**
    * Returns whether the founding members of this peer's group differ from the founding members that
-   * are configured now. Returns false if this peer was added to its group later, or if an operator
-   * created the group from one surviving peer with {@code recover --new-group}, because a
-   * difference is expected in both cases.
+   * are configured now. Returns false in two cases in which a difference is expected: if this peer
+   * was added to its group later, and if the group replaces a former group, for example because an
+   * operator created it from one surviving peer with {@code recover --new-group}.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();

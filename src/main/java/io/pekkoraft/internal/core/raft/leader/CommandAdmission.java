@@ -70,8 +70,8 @@ public final class CommandAdmission {
   /**
    * Checks the conditions that do not depend on the command: no leadership transfer is in progress,
    * the leader can apply its log, the node is open for writes, and the memory limits are not
-   * exceeded. A node is closed for writes so that another cluster can take over, for example in a
-   * planned failover.
+   * exceeded. A node is closed for writes, for example, during a planned failover to another
+   * cluster; see {@link PeerContext#whyClosed}.
    *
    * @param successor the target of the current leadership transfer; empty if no transfer is in
    *     progress
@@ -215,9 +215,10 @@ public final class CommandAdmission {
   }
 
   /**
-   * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size} or its
-   * share of the memory budget, which limits the logs of all peers on the node together. Only a
-   * snapshot lets the peer discard entries, so this can happen when a snapshot is slow or fails.
+   * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size}, or if
+   * this peer has used up its share of the memory budget. That budget limits the logs of all peers
+   * on the node together. Only a snapshot lets the peer discard entries, so these limits can be
+   * reached when a snapshot is slow or fails.
    */
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();

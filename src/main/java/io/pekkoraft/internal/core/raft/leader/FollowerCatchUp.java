@@ -14,9 +14,10 @@ import java.util.Optional;
  * memory, for example after the follower was down for a while. {@link Replicator} delegates these
  * followers to this class.
  *
- * <p>If the leader's journal still retains the entry, the follower receives pages of entries that
- * are read from the journal ({@link JournalPages}). Otherwise it receives a snapshot (§7, {@link
- * LeaderSnapshots}), and the journal keeps the entries after that snapshot for it ({@link
+ * <p>If the leader's journal, which stores its log on disk, still retains the entry, the follower
+ * receives <em>pages</em>, which are batches of entries read from the journal ({@link
+ * JournalPages}). Otherwise it receives a snapshot (§7, {@link LeaderSnapshots}). If that transfer
+ * may take long, the journal keeps the entries after the snapshot for the follower ({@link
  * LeaderRetention}). The leader holds the page, the snapshot and these entries only while the
  * follower makes use of them, so that a follower that never returns does not occupy memory and disk
  * space forever.
@@ -117,10 +118,10 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Lets the journals discard the entries that they retain for lagging peers, as far as all peers
-   * have stored them (see {@link LeaderRetention}). Also releases the snapshot, the entries and the
-   * journal page that are held for a follower that receives no entries because its disk is full, or
-   * that has not answered for {@code MAX_SILENCE}.
+   * Lets the journals of the leader and its followers discard the retained entries that all peers
+   * have stored by now (see {@link LeaderRetention}). Also releases the snapshot, the entries and
+   * the journal page that are held for a follower, if replication to that follower is paused
+   * because its disk is nearly full, or if it has not answered for {@code MAX_SILENCE}.
    */
   public void releaseUnneeded() {
     followers.all().forEach(this::endIfStuck);

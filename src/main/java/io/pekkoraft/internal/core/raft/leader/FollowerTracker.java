@@ -49,7 +49,7 @@ public final class FollowerTracker {
 
   /**
    * For each follower whose progress was reset by {@link Replicator#restartReplication}, the
-   * heartbeat round in which that restart happened. The follower's replies to earlier rounds are
+   * heartbeat round that was started by that reset. The follower's replies to earlier rounds are
    * ignored.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
@@ -289,8 +289,8 @@ public final class FollowerTracker {
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
    * when other voters fail. Called on each heartbeat tick. For each voter that has answered since
-   * the previous tick, the length of its preceding silence is reported to {@link LeaderContact},
-   * which extends the election timeout to cover such delays.
+   * the previous tick, the length of its preceding silence is reported to {@link
+   * LeaderContact#followerAnswered}, which can extend the election timeout to cover such delays.
    */
   public void adaptElectionTimeout() {
     var current = silence();

@@ -169,10 +169,9 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Sends a heartbeat that may overtake large entries on a slow link. The message names the origin
-   * of the log as its preceding entry, so it does not depend on the entries in flight. The ordinary
-   * heartbeat waits behind those entries, and could arrive after the follower's election timer has
-   * expired.
+   * Sends a heartbeat that may overtake large entries on a slow link. The message names index 0 as
+   * its preceding entry, so it does not depend on the entries in flight. The ordinary heartbeat
+   * waits behind those entries, and could arrive after the follower's election timer has expired.
    */
   private void sendOutOfBand(PeerId follower) {
     outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));

@@ -15,10 +15,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Reads entries from the leader's journal for followers that need entries which the leader no
- * longer keeps in memory. Such a follower can then catch up without a snapshot. The result of one
- * read is called a <em>page</em>: a size-limited range of consecutive entries, from which {@link
- * Replicator} sends as it does from the log in memory.
+ * Reads entries from the leader's journal (its log on disk) for followers that need entries which
+ * the leader no longer keeps in memory. Such a follower can then catch up without a snapshot. The
+ * result of one read is called a <em>page</em>: a size-limited range of consecutive entries. {@link
+ * Replicator} sends entries from a page in the same way as from the log in memory.
  *
  * <p>For each follower, at most one read is in progress and at most one page is kept in memory.
  */

@@ -150,10 +150,11 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Returns whether this leader is so new that it cannot decide on a change yet, because it has not
-   * committed an entry of its term or does not know which voters are available. This state lasts
-   * for at most one election timeout. Requests at that moment are common, for example to remove the
-   * former leader after a leadership transfer.
+   * Returns whether this leader is so new that it may not be able to decide on a change yet,
+   * because it has not committed an entry of its term or has not received a reply from every other
+   * voter. Returns false once the maximum election timeout has passed since the election. Requests
+   * to such a new leader are common, for example to remove the former leader after a leadership
+   * transfer.
    */
   private boolean awaitsFirstReplies() {
     var age = context.nanoTime() - electedAtNanos;

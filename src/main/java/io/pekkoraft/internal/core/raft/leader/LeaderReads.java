@@ -99,8 +99,8 @@ public final class LeaderReads {
   /**
    * Returns whether the leader should call {@link HeartbeatSender#sendIfOverdue} before it handles
    * a read. That call keeps heartbeats on time when many reads delay the timer's message in the
-   * mailbox. It costs more than adding a read to the next round, so most linearizable reads skip
-   * it.
+   * mailbox. The call costs more than queuing a read for the next round, so the leader omits the
+   * call for most linearizable reads.
    */
   public boolean needsHeartbeatCheck(ReadConsistency consistency) {
     return !(consistency instanceof ReadConsistency.Linearizable)
@@ -110,11 +110,12 @@ public final class LeaderReads {
 
   /**
    * Returns whether a read with this consistency can be answered at once from the current state,
-   * without a heartbeat round.
+   * without a heartbeat round. A {@code Lease} read relies on the leader's <em>lease</em>: a period
+   * during which a quorum has promised not to elect another leader (thesis §6.4.1).
    *
    * @param successorMayTakeOver true if another peer may become the leader through a leadership
-   *     transfer. The leader's lease is then not safe, because followers vote for a transfer target
-   *     even though they have promised not to vote during the lease
+   *     transfer. The lease is then not safe, because followers vote for a transfer target despite
+   *     their promise
    */
   public boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
     var applied = applier.lastApplied();

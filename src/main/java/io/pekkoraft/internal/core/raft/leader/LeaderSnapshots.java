@@ -210,9 +210,8 @@ public final class LeaderSnapshots {
     if (decision == Decision.BEHIND) {
       copying.remove(reply.from());
     } else if (decision == Decision.COPYING && copying.add(reply.from())) {
-      // Take a new snapshot to offer. The follower's copy of the data contains the changes of all
-      // entries that are applied so far, so the follower need not receive these entries from the
-      // log again.
+      // Take a new snapshot to offer. The data that the follower is copying already reflects the
+      // applied entries, so a newer snapshot saves sending these entries from the log as well.
       snapshots.renew();
     }
     sendNextChunks(reply.from(), sender);
@@ -232,10 +231,12 @@ public final class LeaderSnapshots {
   /**
    * Returns whether the transfer to {@code follower} is waiting for disk work that reports no
    * progress and can take long for a large state. Either this leader is reading the snapshot, or
-   * the follower is loading the snapshot or copying its on-disk data from another node. A follower
-   * whose copy has stalled deliberately stops answering the transfer, and after a while no longer
-   * counts as waiting. {@link LeaderMembership} does not time out a new voter while this method
-   * returns true.
+   * the follower is loading the snapshot or copying its on-disk data from another node. {@link
+   * LeaderMembership} keeps waiting for a new voter while this method returns true and that peer
+   * still answers the leader.
+   *
+   * <p>If a follower's copy stalls, the follower signals this by no longer answering the transfer.
+   * After a while, the transfer then no longer counts as waiting.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);

@@ -135,8 +135,9 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Replies to a transfer request. An error is sent at once. After a successful transfer, the reply
-   * waits for the result of the target's election.
+   * Replies to a transfer request. An error is sent at once. A successful {@code result} only means
+   * that this leader has sent {@code TimeoutNow} and has then stepped down, so the reply waits for
+   * the result of the election.
    */
   private void reply(TransferLeadership request, StatusReply<PeerId> result) {
     if (result.isSuccess()) {

@@ -29,8 +29,8 @@ public final class PreferredLeaderPolicy {
    * Returns the peer to which leadership should be transferred now, or empty if no transfer is due.
    * Called on each heartbeat.
    *
-   * @param upToDateSuccessor the preferred peer; empty if no peer is preferred or the preferred
-   *     peer lags behind the leader
+   * @param upToDateSuccessor the preferred peer; empty if no peer is preferred, or if the preferred
+   *     peer lags behind the leader or is otherwise unsuitable as the leader
    * @param firstWait the waiting time before the first transfer to a peer
    * @param now the current time in nanoseconds
    */

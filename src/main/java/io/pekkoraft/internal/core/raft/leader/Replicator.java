@@ -126,8 +126,8 @@ public final class Replicator {
 
   /**
    * Discards the recorded progress of {@code follower}, if any, and starts replication to it from
-   * scratch. Replies to earlier messages are ignored, because the peer may have had another disk
-   * when it sent them.
+   * scratch. Replies to earlier messages are ignored, because the peer may have lost its data since
+   * it sent these replies.
    */
   public void restartReplication(PeerId follower) {
     stopReplication(follower);
@@ -299,13 +299,15 @@ public final class Replicator {
    * records them in the follower's progress.
    *
    * @param mayCoalesce true if the message may wait briefly to be combined with messages of other
-   *     groups. The message waits only if the follower already has all entries
+   *     groups. The message waits only if the follower has acknowledged all entries that were sent
+   *     to it
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
     // If the entry before nextIndex is no longer in memory, the message names the oldest position
     // that is still in memory instead. Such a message is always a heartbeat without entries. The
-    // follower rejects it, but the reply shows that it still follows this leader.
+    // follower normally rejects it, but even a rejection shows that the follower still follows this
+    // leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(
@@ -351,8 +353,9 @@ public final class Replicator {
 
   /**
    * Lowers the follower's {@code nextIndex} to the last position at which the two logs could match,
-   * and tries again. The follower's hint lets the leader skip a whole term with each attempt
-   * (§5.3).
+   * and tries again. The reply contains a hint: the last position in the follower's log that may
+   * match. The hint lets the leader go back by a whole term with each attempt, instead of by one
+   * entry (§5.3).
    */
   public void retryFromEarlierIndex(AppendRejected reply) {
     var progress = followers.all().get(reply.from());

@@ -52,9 +52,10 @@ public final class TransferTargets {
    * Returns the best transfer target among the other voters that are {@code eligible} and to which
    * no feature {@linkplain #whyUnfit objects}, or empty if there is no such voter.
    *
-   * <p>In order of importance, a voter is preferred if it has answered recently, has not had its
-   * replication paused because its disk is full, is not receiving a snapshot, is not avoided by a
-   * feature, has a higher match index, and has answered a later heartbeat round.
+   * <p>In order of importance, a voter ranks higher if it has answered recently, has not had its
+   * replication paused because its disk is full, is not receiving a snapshot, is not {@linkplain
+   * PeerFeature#avoidsAsLeader avoided} by a feature, has a higher match index, and has answered a
+   * more recent heartbeat.
    */
   public Optional<PeerId> best(Predicate<PeerId> eligible) {
     return followers.all().keySet().stream()
@@ -91,9 +92,9 @@ public final class TransferTargets {
   }
 
   /**
-   * Returns the other voters in round-robin order, one for each value of {@code attempt}, or empty
-   * if there is no other voter. A leader that fails to apply an entry uses this method, because it
-   * cannot know which voter is able to apply the entry.
+   * Returns one of the other voters, or empty if there is no other voter. Consecutive values of
+   * {@code attempt} select the voters in round-robin order. A leader that fails to apply an entry
+   * uses this method, because it cannot know which voter is able to apply the entry.
    */
   public Optional<PeerId> inTurn(int attempt) {
     var others = List.copyOf(state.otherVoters());

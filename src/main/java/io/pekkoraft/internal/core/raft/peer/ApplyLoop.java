@@ -86,10 +86,11 @@ public final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. If it has, its state
-   * differs from the state of the other peers, so this method throws an exception. A restart
-   * repairs the state, because the peer then applies its log again without the command, unless the
-   * peer's snapshot already includes the command.
+   * Checks that this peer has not applied a command that the group skips. That is possible because
+   * a command can fail on the leader but succeed on this peer. The state of this peer then differs
+   * from the state of the other peers, so this method throws an exception. A restart repairs the
+   * state, because the peer then applies its log again without the command. If the peer's snapshot
+   * already includes the command, the peer has to be replaced instead.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {

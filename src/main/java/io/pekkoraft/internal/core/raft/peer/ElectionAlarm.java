@@ -105,7 +105,7 @@ class ElectionAlarm {
   /** Handles the timer's message, and returns whether the alarm has expired. */
   boolean onTimerMessage() {
     if (!isSet) {
-      return false; // The alarm was cancelled after the message had been sent.
+      return false; // The alarm was canceled after the message had been sent.
     }
     var lateness = clock.timerFired();
     var left = deadline - clock.now();

@@ -9,11 +9,12 @@ import java.util.Optional;
  * Decides whether to accept another peer's report that the group knows this peer under another
  * incarnation. An incarnation identifies one life of a peer on one disk, and the group's
  * configuration records the incarnations of its voters. A mismatch therefore means that this peer
- * has lost or changed its disk, and the peer does not become a candidate while an accepted report
- * applies.
+ * has lost or changed its disk. The peer neither votes nor becomes a candidate while an accepted
+ * report applies.
  *
- * <p>The report must be based on a newer configuration than the one that this peer uses. An older
- * report may be outdated, because this peer may have been removed and added again since then.
+ * <p>The report must be based on a newer configuration than the one that this peer uses, that is,
+ * on a configuration with a higher log index. Any other report may be outdated, because this peer
+ * may have been removed and added again since then.
  *
  * <p>There is one exception. If this peer's configuration is an uncommitted entry of an earlier
  * term, the current leader may overwrite that entry. A report from that leader is then accepted

@@ -17,8 +17,8 @@ import java.util.Optional;
  * <p>The time of the last contact lets the peer reject an election that would disrupt a working
  * leader (thesis §4.2.3). The adaptation prevents needless elections on a busy machine, where a
  * healthy leader's heartbeats can arrive later than the configured timeout. A <em>delay</em> is the
- * time between two messages of the same leader, the time for which a follower did not answer, or
- * the lateness of one of the peer's own timers.
+ * time between two messages of the same leader, the time for which a follower did not answer, the
+ * duration of an election that this peer has won, or the lateness of one of the peer's own timers.
  */
 public final class LeaderContact {
   private final PeerState state;
@@ -56,7 +56,8 @@ public final class LeaderContact {
         manualTime.isPresent()
             ? MailboxClock.neverStopping(context::nanoTime)
             : new MailboxClock(context::nanoTime, context.usualTimerDelay(), this::recordDelay);
-    resetSilence(); // The peer may have heard from a leader just before a crash.
+    // Count the start as contact: the peer may have heard from a leader just before a crash.
+    resetSilence();
   }
 
   /**
@@ -87,9 +88,10 @@ public final class LeaderContact {
   }
 
   /**
-   * Records a message from a leader of an older term. The time since that leader's previous message
-   * is recorded as a delay if the election timeout can be extended to cover that time. A longer
-   * silence suggests that the leader was disconnected rather than slow.
+   * Records a message from a leader of an older term. If that leader is the last one that this peer
+   * has heard from, the time since its previous message is recorded as a delay, provided that the
+   * election timeout can be extended to cover that time. A longer silence suggests that the leader
+   * was disconnected rather than slow.
    */
   public void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -114,8 +116,9 @@ public final class LeaderContact {
   }
 
   /**
-   * Whether this peer has heard from a leader within the minimum election timeout. An election
-   * would then probably disrupt a working leader (thesis §4.2.3).
+   * Whether this peer has heard from a leader, or has started, within the minimum election timeout.
+   * An election would then probably disrupt a working leader (thesis §4.2.3). In a test, the result
+   * is also true if {@link #hasMissedHeartbeatsInJump} is true.
    */
   public boolean isRecent() {
     return clock.now() - heardAt < electionTimeout().min().toNanos() || hasMissedHeartbeatsInJump();

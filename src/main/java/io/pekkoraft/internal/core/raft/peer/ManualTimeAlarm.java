@@ -36,8 +36,8 @@ final class ManualTimeAlarm extends ElectionAlarm {
 
   /**
    * Starts the Pekko timer, or sends the timer's message directly if the delay is zero. With {@code
-   * ManualTime}, a timer without a delay could set the clock back; see {@code
-   * SchedulerTimers.atLeastANanosecond}.
+   * ManualTime}, a timer without a delay could cut short a jump of the clock that is in progress;
+   * see {@code SchedulerTimers.atLeastANanosecond}.
    */
   @Override
   void startTimer(Duration delay) {

@@ -57,7 +57,7 @@ public final class Peer {
    * Creates the components from the state that the peer has recovered from its journal.
    *
    * @param restored the state that was loaded from the recovered snapshot; empty if there is no
-   *     snapshot
+   *     snapshot or the snapshot could not be loaded
    */
   public Peer(
       ActorContext<RaftMessage> actor,

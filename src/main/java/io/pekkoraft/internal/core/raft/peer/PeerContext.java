@@ -94,9 +94,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the reason why this node is closed for writes, or empty if it is open. A node is closed
-   * so that another cluster can take over, for example in a planned failover. On a closed node, a
-   * leader appends no commands and fires no timers.
+   * Returns the reason why this peer's group is closed for writes on this node, or empty if it is
+   * open. For example, a node is closed so that another cluster can take over in a planned
+   * failover. While the group is closed, a leader appends no commands and fires no timers.
    */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();

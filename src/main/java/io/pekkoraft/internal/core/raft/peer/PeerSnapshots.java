@@ -215,9 +215,10 @@ public final class PeerSnapshots {
    * its data on disk, outside its snapshots (see {@code DiskState}). The entries remain in the
    * journal. A snapshot would also free the memory, but would force the data to be flushed to disk.
    *
-   * <p>Nothing is removed while a snapshot is being taken. The base of the log (the position before
-   * its first entry in memory) must not advance past that snapshot, because the journal records the
-   * base together with the snapshot.
+   * <p>Nothing is removed while a snapshot is being taken. With each snapshot, the journal records
+   * the base of the log (the position before its first entry in memory), and treats the entries
+   * through the base as replaced by the snapshot. The base therefore must not advance past that
+   * snapshot.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {
@@ -280,8 +281,8 @@ public final class PeerSnapshots {
   /**
    * Takes a new snapshot even if no entry has been applied since the snapshot in effect, so that
    * the old snapshot and the older journal records are no longer needed. Does nothing if the peer
-   * has applied no entry or has lost its state, or if {@link #takeIfApplied} cannot start a
-   * snapshot now.
+   * has applied no entry, if it has no state because its snapshot could not be loaded, or if {@link
+   * #takeIfApplied} cannot start a snapshot now.
    */
   public void renew() {
     if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.isSnapshotLost()) {
@@ -477,10 +478,12 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Replaces the peer's state and log with a snapshot from the leader, in one step (Figure 13).
+   * Replaces the peer's state, and the log entries that the snapshot includes, with a snapshot from
+   * the leader in one step (Figure 13).
    *
-   * @param meta the snapshot. It must extend beyond this peer's commit index, unless it replaces a
-   *     state that this peer has lost
+   * @param meta the snapshot. It must extend beyond this peer's commit index, but may end at that
+   *     index if the peer {@linkplain PeerState#needsSnapshot needs a snapshot} to rebuild its
+   *     state
    */
   public void install(SnapshotMeta meta, State loaded) {
     applier.restore(loaded.at(meta.position()));

@@ -234,9 +234,9 @@ public final class PeerState {
   }
 
   /**
-   * Returns the number of the last peer event that must be durable before any reply to a leader is
-   * sent. The number advances when the peer starts a term, votes, lengthens its lease promise or
-   * installs a snapshot.
+   * Returns the sequence number of the last {@code PeerEvent} that must be durable before this peer
+   * answers an {@code AppendEntries} of its leader. The number advances when the peer starts a
+   * term, votes, lengthens its lease promise or installs a snapshot.
    */
   public long replyBarrier() {
     return replyBarrier;

@@ -26,8 +26,8 @@ import java.util.Set;
 public interface DiskState {
   /**
    * The number of bytes by which a command may exceed {@code max-command-size} if the state machine
-   * keeps data on disk. The allowance lets a value of that size fit in one command together with
-   * its keys.
+   * keeps data on disk. The allowance lets one command carry a value of {@code max-command-size}
+   * together with the keys under which the value is stored.
    */
   int COMMAND_ALLOWANCE = 64 * 1024;
 
@@ -107,20 +107,23 @@ public interface DiskState {
   long spareBytes();
 
   /**
-   * Makes the state machine on a leader reject the application's writes, except those that delete
-   * data, because a quorum would need a voter whose disk is nearly full, or makes it accept writes
-   * again.
+   * Tells the state machine on a leader whether to reject the application's writes, except those
+   * that delete data. Writes are rejected while no quorum can be formed without a voter whose disk
+   * is nearly full.
    *
    * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
+   *     again
    */
   void refuseWrites(Set<PeerId> fullVoters);
 
   /**
    * Requests that the data be copied from another node until it is at least as recent as the last
-   * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot. A
-   * copy that is already in progress continues.
+   * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot that
+   * the follower cannot install until it has the data. A copy that is already in progress
+   * continues.
    *
-   * @param leader the peer to copy from, unless the copy already has a working source
+   * @param leader the peer from which a new copy starts. A copy that has already started switches
+   *     to this peer only if it abandons its current source
    */
   void requestCopy(PeerId leader);
 

@@ -174,9 +174,10 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Asks peers to free memory, beginning with the peer that holds the most.
+   * Asks peers to free memory, in the order that {@link #nextAccountToAsk} chooses, until the usage
+   * is expected to fall to the target or no further peer can be asked.
    *
-   * @param targetBytes the number of bytes that may remain in use afterwards
+   * @param targetBytes the number of bytes that may remain in use afterward
    */
   private synchronized void askToFreeMemory(long targetBytes) {
     var expectedBytes = used;

@@ -13,9 +13,10 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * An event in the journal of a peer: one change to the peer's identity, term, vote, log or
- * snapshot. {@link PeerPersistence} writes these events, and {@link RecoveredState} rebuilds the
- * peer's state from them after a restart.
+ * An event in the journal of a peer: one change to the peer's term, vote, log, snapshot or identity
+ * (its incarnation and the group to which it belongs; see {@link PeerCreated}). {@link
+ * PeerPersistence} writes these events, and {@link RecoveredState} rebuilds the peer's state from
+ * them after a restart.
  *
  * <p>Every event that was ever written must remain readable, so do not add a field to an existing
  * event. Add a new event instead.
@@ -51,14 +52,13 @@ public sealed interface PeerEvent {
   record GroupForced(PeerIdentity identity) implements PeerEvent {}
 
   /**
-   * The peer must continue at {@code index}, and in the term with the same number. Before the peer
-   * serves requests, it replaces its whole log with a snapshot at that position (see {@code
-   * LogRenewal}).
+   * The peer's term and log index must both jump to {@code index}. Before the peer serves requests,
+   * it replaces its whole log with a snapshot at that position (see {@code LogRenewal}).
    *
-   * <p>Applications use terms and indexes as fencing tokens, so these numbers must exceed those of
-   * any former group with the same name. The event is written for the only peer of a group that an
-   * operator has forced (see {@link GroupForced}), and for the founding members of a group that
-   * starts above index 1 for this reason (see {@code NewStart}).
+   * <p>The jump lets a new group start above all terms and indexes of a former group with the same
+   * name, because applications use these numbers as fencing tokens. The event is written after
+   * {@link GroupForced}, and also by the founding members of a group that does not start at index 1
+   * (see {@code NewStart}).
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 
@@ -69,10 +69,11 @@ public sealed interface PeerEvent {
   record VoteCast(Term term, PeerId candidate) implements PeerEvent {}
 
   /**
-   * The peer may have promised a leader not to vote for the duration of that leader's lease (thesis
-   * §6.4.1). The event is stored because the peer must keep this promise after a restart.
+   * The peer has promised a leader not to help elect another leader for the duration of the
+   * leader's lease (thesis §6.4.1). The event is stored because the peer must keep this promise
+   * after a restart.
    *
-   * @param nanos the longest duration of such a promise, in nanoseconds
+   * @param nanos the duration of the longest promise that may still be valid, in nanoseconds
    */
   record LeasePromised(long nanos) implements PeerEvent {}
 

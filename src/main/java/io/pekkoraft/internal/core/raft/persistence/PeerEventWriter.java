@@ -147,7 +147,10 @@ public final class PeerEventWriter {
     return lastDurableEvent;
   }
 
-  /** Starts writing the staged events, unless a write is already in progress. */
+  /**
+   * Starts writing as many staged events as fit in one write, unless a write is already in
+   * progress.
+   */
   public void flush() {
     if (staged.isEmpty() || isWriting()) {
       return;

@@ -112,8 +112,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
 
   /**
    * Stops retaining the log entries up to and including {@code through} for followers, regardless
-   * of any {@link Retain} request. The request does not delete anything itself: the entries are
-   * released when the next snapshot is recorded.
+   * of any {@link Retain} request. The request does not delete anything itself. It takes effect
+   * when the next snapshot is recorded or the next {@code Retain} request arrives.
    */
   record Discard(LogIndex through) implements Command {}
 
@@ -284,11 +284,12 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     /**
-     * Appends the peer's current {@code Completeness} event, which records whether the journal
-     * contains everything that the peer has acknowledged, to a write that contains {@code
-     * PeerCreated} or {@code Compacted}. Older events are eventually deleted, so a later replay may
-     * begin with such a write, and would otherwise not find the value. The initial value is not
-     * written, because a replay assumes it by default.
+     * Adds the peer's current {@code Completeness} event to a write that contains {@code
+     * PeerCreated} or {@code Compacted}. The added event records whether the journal contains
+     * everything that the peer has acknowledged. A replay must find it even if nothing before this
+     * write is in the journal: {@code PeerCreated} is the first event, and the events before {@code
+     * Compacted} are eventually deleted. {@code Completeness.INITIAL} is not written, because a
+     * replay assumes that value by default.
      */
     private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
       var completeness = state.completeness();

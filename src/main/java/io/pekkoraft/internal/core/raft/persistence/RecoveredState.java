@@ -123,10 +123,10 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
-      // Use CLOCK entries rather than no-ops, because the kind of the latest no-op selects the
-      // rules by which commands are applied (see LogEntry.Kind.LEGACY_NO_OP). If the log contains
-      // commands that release 0.3.0 of this library accepted, a NO_OP entry before them would
-      // switch them to the current rules, and could change their outcome.
+      // Use CLOCK entries rather than NO_OP entries. Commands that release 0.3.0 of this library
+      // accepted are applied by the rules of that release until the next NO_OP entry (see
+      // LogEntry.Kind.LEGACY_NO_OP). An additional NO_OP would switch to the current rules too
+      // early, and could change the outcome of those commands.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));

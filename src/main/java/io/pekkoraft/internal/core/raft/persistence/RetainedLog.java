@@ -136,9 +136,9 @@ final class RetainedLog {
         terms.put(first.plus(slot), entries.term(slot));
       }
     }
-    // A SKIP entry makes all peers skip an earlier command, at an operator's request. Do not read
-    // the entries up to a SKIP entry from the journal for followers. A follower could otherwise
-    // receive and apply the skipped command long before it receives the SKIP entry.
+    // A SKIP entry makes all peers skip an earlier command, at an operator's request. Stop reading
+    // the SKIP entry and all earlier entries from the journal for followers. A follower that
+    // catches up page by page could otherwise apply the command before it receives the SKIP entry.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();
@@ -195,8 +195,9 @@ final class RetainedLog {
   }
 
   /**
-   * Stops retaining the oldest blocks, up to the base, so that their events can be deleted. A block
-   * is given up if no follower needs it or if the retained entries exceed their size limit.
+   * Releases the oldest blocks, but no entry after the base, so that their events can be deleted. A
+   * block is released if no follower needs it, if the retained entries exceed their size limit, or
+   * if {@link #discarded} covers it.
    */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();

@@ -15,8 +15,9 @@ import java.util.function.BiFunction;
  * group keeps on behalf of its state machine, such as the time, the timers and the version of the
  * state machine. {@link SnapshotContent} embeds it in the header of each snapshot.
  *
- * <p>In the layout below, the number after a field's name is its size in bytes. Times are in
- * milliseconds.
+ * <p>In the layout below, the number after a field's name is its size in bytes. The fields {@code
+ * restored-at}, {@code last-published} and {@code started-at} are log indexes. Times are in
+ * milliseconds. {@link RuntimeState} and {@link Timer} describe the fields.
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
@@ -24,9 +25,10 @@ import java.util.function.BiFunction;
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
- * <p>The field {@code legacy-rules} is true if the next commands in the log were accepted by a
- * leader of release 0.3.0, and must therefore be applied by the rules of that release. Snapshots
- * written by release 0.3.0 do not contain this field, and are read as if it were true.
+ * The field {@code legacy-rules} is true if the next commands in the log were accepted by a leader
+ * that ran release 0.3.0 of this library, and must therefore be applied by the rules of that
+ * release. Snapshots written by release 0.3.0 do not contain this field, and are read as if it were
+ * true.
  *
  * <p>The highest bit of {@code started-at} is set if the timer's deadline is an instant on the wall
  * clock. Release 0.3.0 had no such timers, and never set that bit.

@@ -50,10 +50,10 @@ public final class SnapshotContent {
    * a backup. The copy has the same state, timers and state machine version, but no client
    * sessions. The state is copied as bytes, so the application's classes are not needed.
    *
-   * @param restoredAt the index at which the restored group begins, from which the state machine
-   *     can tell that commands before that index may have been lost. Empty if the content includes
-   *     every command of the group that was backed up, in which case the copy keeps that group's
-   *     {@code restoredAt}
+   * @param restoredAt the index at which the restored group begins. The state machine can read this
+   *     index, and so learns that earlier commands may have been lost. Empty if the backup is known
+   *     to include every command, in which case the copy keeps the {@code restoredAt} value of the
+   *     original snapshot
    */
   public static void copyAsRestored(InputStream in, Optional<LogIndex> restoredAt, OutputStream out)
       throws IOException {
@@ -95,7 +95,12 @@ public final class SnapshotContent {
     return new State(format.read(in), sessions, runtime);
   }
 
-  /** Checks that the content can be decoded, without keeping the result. */
+  /**
+   * Checks that the header can be decoded, and lets {@code format} verify the state that follows
+   * it.
+   *
+   * @param written the state from which the snapshot was written
+   */
   public static void verify(SnapshotFormat<Object> format, Object written, InputStream in)
       throws IOException {
     skipHeader(in);

@@ -259,9 +259,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases the frozen state (the result of {@code SnapshotFormat.freeze}) from which a snapshot
-   * or a digest was made. An exception from the application's code is only logged, because it might
-   * occur on all peers and must not stop the whole group.
+   * Releases a frozen state (the result of {@code SnapshotFormat.freeze}) after it has been used
+   * for a snapshot, a digest or a check. If the application's code throws, the exception is only
+   * logged. The code might throw on all peers, so failing the peer could stop the whole group.
    */
   private void release(Object frozenState) {
     try {
@@ -387,9 +387,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
       var state = read(meta.id());
       if (diskState.isPresent()) {
-        // Flush the state machine's on-disk data, which is not part of the snapshot and was copied
-        // from another node (see DiskState), because installing the snapshot guarantees that this
-        // data is durable.
+        // The state machine's on-disk data is not part of the snapshot (see DiskState). Make that
+        // data durable before the peer installs the snapshot, because a restart from the snapshot
+        // requires data that is at least as recent as the snapshot.
         diskState.get().flush();
       }
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));

@@ -6,11 +6,11 @@ import io.pekkoraft.PeerId;
  * Provides a peer with information about the other peers of its group in a test that controls time
  * with Pekko's {@code ManualTime}.
  *
- * <p>{@code ManualTime.timePasses} fires all due timers without waiting for any actor. After a jump
- * of one minute, no heartbeat has been sent for a minute, so a healthy group would lose its leader.
- * A peer therefore ignores the missing messages of another peer if that peer would have sent them
- * in real time. Any other missing messages, such as those of a {@code TestProbe} or of a stopped
- * peer, lead to timeouts as usual.
+ * <p>{@code ManualTime.timePasses} moves the clock in one jump, without waiting for any actor.
+ * After a jump of one minute, the last heartbeat appears to be a minute old, so a healthy group
+ * would lose its leader. A peer therefore does not treat the silence of another peer as a timeout
+ * if that peer would have sent messages had the time passed normally. The silence of a {@code
+ * TestProbe} or of a stopped peer leads to a timeout as usual.
  */
 public interface ManualTimePeers {
   /**

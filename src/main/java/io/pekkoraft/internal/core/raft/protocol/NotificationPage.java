@@ -9,10 +9,10 @@ import java.util.Optional;
  * A peer's reply to a subscriber that polls for notifications. A notification contains the values
  * that one command of the state machine has published.
  *
- * @param notifications the notifications that follow the subscriber's last index, with none left
- *     out; empty if the peer has no newer notifications yet
- * @param leader the current leader, if the peer knows it. The leader is the first peer to apply
- *     each command
+ * @param notifications the next notifications after the log index that the subscriber specified in
+ *     its poll, with none left out; empty if the peer has no newer notifications yet
+ * @param leader the current leader, if the peer knows it. The leader normally applies a command
+ *     before its followers do, and so has the notification first
  */
 public record NotificationPage(
     List<SerializedNotification> notifications, Optional<PeerId> leader) {}

@@ -6,7 +6,11 @@ import io.pekkoraft.Query;
 /**
  * The query that starts a subscription to the values that a state machine publishes. The peer
  * answers the query itself, without calling the state machine, and the result is the group's id as
- * a number. Because the query is executed as a read, it also determines the group's current log
- * index, or confirms that the group has committed a log index that the subscriber has specified.
+ * a number.
+ *
+ * <p>The subscriber sends the query as an ordinary read, whose reply also contains a log index. A
+ * linearizable read thus gives the subscriber the group's current index. If the subscriber wants to
+ * resume after an earlier index, it requests a read of at least that index instead, which confirms
+ * that the group has committed the index.
  */
 public record OpenSubscription() implements Query<Long>, CborSerializable {}

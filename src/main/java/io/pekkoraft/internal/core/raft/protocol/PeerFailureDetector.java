@@ -39,10 +39,12 @@ public interface PeerFailureDetector {
   OptionalLong uid(PeerId peer);
 
   /**
-   * Sends a {@link PeerDown} to {@code self} when {@code peer} has stopped running with this uid. A
-   * peer that is only slow or unreachable is not reported. If the peer has already stopped, the
-   * message is sent immediately. Previous watches remain active. The message may be sent more than
-   * once, and may be sent even though the peer is still running.
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} has stopped running with this uid.
+   * If the peer has already stopped, the message is sent immediately. Previous watches remain
+   * active.
+   *
+   * <p>The detector does not report a peer merely because it is slow or unreachable. The caller
+   * must nevertheless tolerate a false report, and a report that is repeated.
    */
   void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
 

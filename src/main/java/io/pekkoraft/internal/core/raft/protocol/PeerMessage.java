@@ -107,10 +107,11 @@ public sealed interface PeerMessage extends RaftMessage {
    * Informs the receiver that the group knows it under an incarnation other than its current
    * incarnation. The receiver's replies therefore do not count toward a quorum.
    *
-   * @param version the version of the sender's configuration, which is the log index from which
-   *     that configuration applies. A receiver with the same or a newer version ignores the
-   *     message, with one exception: if the receiver's configuration is not committed and comes
-   *     from a deposed leader, the receiver accepts the message from the current leader
+   * @param version the log index from which the sender's configuration applies. The receiver
+   *     ignores the message unless this configuration is newer than its own, because the receiver
+   *     may have been removed and added again since then. There is one exception: if the receiver's
+   *     configuration is an uncommitted entry of an earlier term, which may still be overwritten,
+   *     the receiver accepts the message from the current leader
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
    *     sender
    */
@@ -250,9 +251,9 @@ public sealed interface PeerMessage extends RaftMessage {
       implements FromMember {}
 
   /**
-   * Informs the leader that the disk that holds a follower's data of the event store (the library's
-   * replicated storage for Pekko Persistence) is nearly full. The follower repeats the message for
-   * as long as the disk is nearly full.
+   * Informs the leader that the sender's disk is nearly full. Only a follower whose state machine
+   * keeps its own data on disk (see {@code DiskState}) sends this message, and repeats it for as
+   * long as the disk is nearly full.
    */
   record DiskNearlyFull(PeerId from, Term term) implements FromMember {}
 
@@ -326,10 +327,12 @@ public sealed interface PeerMessage extends RaftMessage {
       implements FromLeader {}
 
   /**
-   * A request for a repair barrier from an incomplete follower, which is a follower whose journal
-   * may have lost acknowledged writes. The barrier is a new log entry that the leader appends and
-   * commits in response; see {@link RepairReply}. The follower acknowledges nothing until it has
-   * received the barrier's index.
+   * A request for a <em>repair barrier</em>. The sender is an <em>incomplete</em> follower, which
+   * means that its journal may have lost acknowledged writes. The barrier is a new log entry that
+   * the leader appends and commits without this follower. Every committed entry that the follower
+   * has lost precedes the barrier, so the barrier tells the follower how far it must catch up (see
+   * {@code FollowerRepair}). The follower acknowledges nothing until it has received the barrier's
+   * index in a {@link RepairReply}.
    *
    * @param number identifies the request, and also distinguishes it from requests that the sender
    *     made before a restart

@@ -121,7 +121,8 @@ public sealed interface SelfMessage extends RaftMessage
   /**
    * Tells the peer to take a new snapshot, so that it no longer needs its current snapshot or the
    * older records in the write-ahead log that stores its journal. The scrub (the background check
-   * of stored data) sends this message when it cannot read a snapshot file or the write-ahead log.
+   * of stored data) sends this message when it finds corruption in a snapshot file or in the
+   * write-ahead log.
    */
   record RenewSnapshot() implements SelfMessage {}
 

@@ -67,9 +67,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Starts the election timer, unless it is already running. A running timer is not restarted,
-   * because a candidate that cannot win could otherwise prevent all other peers from starting an
-   * election by sending ever newer terms.
+   * Starts the election timer, unless it is already running. A peer enters this role anew whenever
+   * it sees a newer term. If that restarted the timer, a candidate that cannot win could prevent
+   * all other peers from starting an election, by requesting votes in ever newer terms.
    */
   @Override
   Role start() {
@@ -145,7 +145,8 @@ final class Follower extends Role {
   /**
    * Answers the first request of each heartbeat round immediately, acknowledging only the entries
    * that are already durable. Otherwise the leader could not distinguish a follower with a slow
-   * disk from a follower that is down.
+   * disk from a follower that is down. No such reply is sent while {@link #isTermAndPromiseDurable}
+   * is false.
    *
    * @return true if a reply was sent that covers all entries of the request
    */
@@ -174,10 +175,11 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if this peer's current term and its lease promise (the promise not to help elect
-   * another leader during the leader's lease) are durable. Every reply must wait for this
-   * condition, because the leader renews its lease on the basis of any reply, and the peer must
-   * keep the promise even after a restart.
+   * Returns true if the changes that every reply to the leader must wait for are durable. These are
+   * the peer's term and vote, the installation of a snapshot, and the lease promise (the promise
+   * not to help elect another leader during the leader's lease). The promise must be durable
+   * because the leader renews its lease on the basis of any reply, and the peer must keep the
+   * promise even after a restart.
    */
   private boolean isTermAndPromiseDurable() {
     return peer.persistence().isDurable(state.replyBarrier());
@@ -186,8 +188,8 @@ final class Follower extends Role {
   /**
    * Rejects entries for which this peer has no memory. The rejection specifies index 0, which every
    * log contains. The leader therefore does not treat the rejection as a log conflict, and later
-   * sends the same entries again. The follower still commits the entries that it already has, so
-   * that a snapshot can free their memory.
+   * sends the same entries again. The follower still advances its commit index over the entries
+   * that it already has, so that it can apply them and free their memory with a snapshot.
    */
   private void rejectForMemory(AppendEntries request) {
     peer.snapshots().freeMemoryIfNeeded();
@@ -218,8 +220,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Also returns true if this follower has heard from its leader recently. The follower then does
-   * not help to elect another peer (thesis §4.2.3).
+   * Returns true if this follower has heard from its leader recently, or if it is still bound by a
+   * promise to respect a leader's lease. The follower then does not help to elect another peer
+   * (thesis §4.2.3, §6.4.1).
    */
   @Override
   boolean mayHaveActiveLeader() {

@@ -22,9 +22,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  *
  * <p>The role is needed when such a peer has a more up-to-date log than all peers that can serve.
  * The peer cannot vote for any of them (§5.4.1), so the group might otherwise be unable to elect a
- * leader. The interim leader replicates its log, and then transfers leadership (thesis §3.10) or
- * steps down after an election timeout. It appends no entries, commits nothing and serves no
- * clients.
+ * leader. The interim leader replicates its log, and then transfers leadership (thesis §3.10). If
+ * no peer has taken over within an election timeout, the interim leader steps down. It appends no
+ * entries, commits nothing and serves no clients.
  */
 final class InterimLeader extends Role {
   private final Replicator replicator;

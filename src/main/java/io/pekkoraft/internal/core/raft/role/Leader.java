@@ -151,8 +151,9 @@ final class Leader extends Role {
 
   /**
    * Schedules the next heartbeat tick. The timer is not periodic, because periodic ticks would
-   * accumulate in the mailbox of a busy leader, and each tick would count as a heartbeat interval
-   * in which the followers could have answered.
+   * accumulate in the mailbox of a busy leader. The leader would then handle several ticks in quick
+   * succession, and wrongly count each tick as a full interval in which the followers had time to
+   * answer.
    */
   private void scheduleHeartbeat() {
     var interval = context.settings().heartbeatInterval();

@@ -140,7 +140,8 @@ record PeerInspector(
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
-    // Only the leader reports failed timers, because all peers would report the same failures.
+    // A timer of the state machine fails if its command fails. Only the leader reports such timers,
+    // because all peers would report the same failures.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }

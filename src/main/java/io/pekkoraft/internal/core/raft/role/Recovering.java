@@ -224,9 +224,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      // Fail if this peer is the group's only voter and cannot load its snapshot. Do not fail if
-      // the snapshot needs a different version of the state machine: only another release of the
-      // application can load it, so the peer keeps running in order to report that to clients.
+      // Fail if this peer cannot load its snapshot and is the group's only voter. The peer keeps
+      // running in two cases: if its journal may also have lost acknowledged writes, or if the
+      // snapshot needs a different version of the state machine. In the second case, only another
+      // release of the application can load the snapshot, and the running peer reports that to
+      // clients.
       if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
@@ -324,7 +326,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     throw childFailure(setup.group(), setup.id(), child, cause);
   }
 
-  /** Creates the exception that stops a peer after its child actor {@code child} has failed. */
+  /**
+   * Creates the exception that stops a peer after a failure.
+   *
+   * @param child the name of the child actor or of the recovery step that has failed
+   */
   static IllegalStateException childFailure(
       String group, PeerId id, String child, Throwable cause) {
     return new IllegalStateException(

@@ -139,9 +139,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   private Behavior<RaftMessage> onEnvelope(PeerEnvelope envelope) throws Exception {
     var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
     if (verdict != SenderCheck.Verdict.ACCEPT) {
-      // Drop the message, for example because the sender or this peer has lost its disk or belongs
-      // to another group (see SenderCheck). WITHDRAW means that this peer, rather than the sender,
-      // is not the peer that the group expects, so it must not campaign or lead.
+      // Drop the message, for example because its sender belongs to another group or has lost its
+      // disk (see SenderCheck). The verdict WITHDRAW means that the fault lies with this peer,
+      // which has lost its disk or was started with the wrong data directory, and so must not
+      // campaign or lead.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();
@@ -414,7 +415,11 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   // Clients (§8).
 
-  /** Answers a read at once if this peer's state is recent enough for the requested consistency. */
+  /**
+   * Answers a read at once if this peer's state is recent enough for the requested consistency, and
+   * otherwise calls {@link #onReadThatNeedsLeader}. A peer that has lost data, or that appears to
+   * run with the wrong data directory, redirects the client instead.
+   */
   void onRead(ReadRequest<?> request) {
     if (features.forbids(Action.ANSWER_READS) || become.senderCheck().isExpectedByOtherGroup()) {
       redirect(request);

@@ -104,10 +104,10 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Performs the same check as {@link #requireReadable}, but uses plain Pekko Serialization, so
-   * that the check fails for every value that version 0.3.0 of this library could not deserialize.
-   * The check is used for the commands that a leader of that version accepted, because they must
-   * have their original outcome when the log is replayed.
+   * Performs the same check as {@link #requireReadable}, but uses plain Pekko Serialization, as
+   * version 0.3.0 of this library did. When a peer replays a log entry that a leader of that
+   * version accepted, it uses this check for the commands of the timers that the entry starts,
+   * because the entry must have its original outcome.
    */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {

@@ -72,9 +72,9 @@ public final class RaftCbor {
   }
 
   /**
-   * Creates a mapper like {@link #mapper}, which stores only the components of a record and does
-   * not treat methods such as {@code isEmpty()} as fields. This mapper also supports {@code
-   * java.time} values, and rejects null elements in lists.
+   * Creates a mapper like {@link #mapper}, with three differences: it does not treat methods such
+   * as {@code isEmpty()} as fields, it supports {@code java.time} values and the types of {@link
+   * ValueModule}, and it rejects null elements in lists.
    */
   public static ObjectMapper recordMapper() {
     var mapper =

@@ -21,10 +21,10 @@ import java.util.function.Predicate;
 
 /**
  * A {@link SnapshotStorage} that keeps the snapshots of one Raft peer as files in a directory, one
- * file for each snapshot. A snapshot is written or received under a temporary name, and is renamed
- * when it is committed, so a crash cannot leave an incomplete snapshot under a final name. A peer
- * either writes a snapshot of its own state, or receives a snapshot from the leader. The storage
- * locks the directory while it is open.
+ * file for each snapshot. A peer either writes a snapshot of its own state, or receives a snapshot
+ * from the leader. In both cases, the file has a temporary name until it is complete and synced, so
+ * a crash cannot leave an incomplete snapshot under a final name. The storage locks the directory
+ * while it is open.
  *
  * <p>{@link SnapshotFileNames} defines the names of the files, and {@link SnapshotFileFormat}
  * defines their content.

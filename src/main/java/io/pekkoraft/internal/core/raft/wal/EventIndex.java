@@ -20,10 +20,10 @@ import java.util.stream.LongStream;
  *
  * <p>The log is split into files called segments. The index also maintains each segment file's
  * count of <em>needed</em> bytes, which determines when the file can be removed. The record of an
- * event is needed until the event is deleted or the record is copied to a newer segment. Events are
- * deleted by appending a <em>deletion record</em>, which marks all events of a persistence id up to
- * a sequence number as deleted. The latest deletion record of each persistence id is needed as
- * well.
+ * event is needed until the event is deleted. Events are deleted by appending a <em>deletion
+ * record</em>, which marks all events of a persistence id up to a sequence number as deleted. The
+ * latest deletion record of each persistence id is needed as well. To free an old segment, the log
+ * copies its needed records to the newest segment, after which only the copies are needed.
  */
 final class EventIndex {
   private static final long NO_POSITION = 0;
@@ -147,9 +147,10 @@ final class EventIndex {
   }
 
   /**
-   * Returns the locations of the records in the {@code chosen} segments that are still needed, in
-   * log order. The search visits every event of the journal, so it runs without holding the lock.
-   * Therefore, only the thread that calls {@link #put} may call this method.
+   * Returns the locations of the needed records in the {@code chosen} segments, in log order. The
+   * search visits every event of the journal, so it does not hold this object's monitor, which
+   * would block the readers of the index. The index must therefore not change during the search, so
+   * only the thread that calls {@link #put} may call this method.
    */
   List<RecordLocation> neededIn(List<WalSegment> chosen) {
     // Sort the start and end positions of the chosen segments into one array. A position is inside

@@ -9,10 +9,12 @@ import java.util.TreeMap;
  * records in the write-ahead log. {@link EventIndex} keeps one instance for each persistence id.
  *
  * <p>The entries are stored in <em>runs</em>, which are arrays for up to 256 consecutive sequence
- * numbers, so no change has to copy more than one run. Events may be added in any order and with
- * gaps, because the scan that opens the log finds older events after newer events if the older
- * records have been copied to the end of the log. The log makes such copies so that it can remove
- * old files that contain mostly deleted events.
+ * numbers, so no change has to copy more than one run.
+ *
+ * <p>Events may be added in any order, and sequence numbers may be missing in between. This is
+ * necessary because the log copies the remaining records of an old file to its end, so that it can
+ * remove the file. When the log is next opened and read from start to end, these older events are
+ * found after newer events.
  */
 final class EventPositions {
   private static final int MAX_RUN_LENGTH = 256;

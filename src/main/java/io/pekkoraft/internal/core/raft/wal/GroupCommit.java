@@ -78,7 +78,7 @@ final class GroupCommit implements AutoCloseable {
   private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
-  // The lock guards the following fields. `queuedWrites` and `queuedBytes` include each write from
+  // `lock` guards the following fields. `queuedWrites` and `queuedBytes` include each write from
   // its arrival until its sync is done.
   private Deque<PendingWrite> queue = new ArrayDeque<>();
   private int queuedWrites;
@@ -128,7 +128,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when all previously queued writes are on disk or have failed.
+   * Returns a future that completes after all previously queued writes have completed. The future
+   * fails if the journal fails first or has already been closed.
    */
   CompletableFuture<Void> barrier() {
     return enqueue(new PendingWrite(BARRIER, 0, new CompletableFuture<>()));
@@ -194,11 +195,11 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Submits a task that commits the waiting writes. While the disk is slow, the task runs on the
-   * dedicated thread of {@link WalExecutors#slowWriter} instead of on {@link WalExecutors#writer},
-   * so that the syncs do not delay the actors that share the latter. On a fast disk, the task runs
-   * on {@code writer}, which is the dispatcher of the journal's actor and therefore saves a thread
-   * switch.
+   * Submits a task that commits the waiting writes. The task normally runs on {@link
+   * WalExecutors#writer}, which is the dispatcher of the journal's actor and therefore saves a
+   * thread switch. It runs on the dedicated thread of {@link WalExecutors#slowWriter} instead while
+   * the disk is slow, so that the syncs do not delay the other actors on that dispatcher, and also
+   * if the dispatcher's threads must not block (see {@link #commitOnWriter}).
    */
   private void schedule() {
     try {
@@ -208,8 +209,8 @@ final class GroupCommit implements AutoCloseable {
         executors.writer().execute(this::commitOnWriter);
       }
     } catch (RejectedExecutionException ended) {
-      // Ignore the rejection: the actor system is terminating, and finally calls close(), which
-      // commits the waiting writes.
+      // Ignore the rejection, which means that the actor system is terminating. At the end of its
+      // termination, the system calls close(), which commits the waiting writes.
     } catch (RuntimeException | Error e) { // For example, the JVM cannot start another thread.
       fail(e);
     }

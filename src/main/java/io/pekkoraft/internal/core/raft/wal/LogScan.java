@@ -18,9 +18,9 @@ import java.util.function.Consumer;
  * Persistence plugin for the local disk, and a segment is one of the files into which its log is
  * split. The scan runs whenever a journal is opened, and does not change any file.
  *
- * <p>The manifest lists the segments, and records for each segment an end position up to which its
- * batches of records are known to be on disk. The scan uses this <em>recorded end</em> to classify
- * invalid bytes:
+ * <p>The manifest is a file that lists the segments, and records for each segment an end position
+ * up to which its batches of records are known to be on disk. The scan uses this <em>recorded
+ * end</em> to classify invalid bytes:
  *
  * <ul>
  *   <li>If the bytes are after the recorded end of the newest segment and no valid batch follows,
@@ -28,10 +28,11 @@ import java.util.function.Consumer;
  *       earlier segment. They are ignored.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
  *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
- *       journal can still be opened, and records the loss.
- *   <li>If the bytes are in a sealed segment (any segment except the newest), or a valid batch
- *       follows them, they are <em>damage</em>, which prevents the journal from opening. A crash
- *       cannot cause damage, because each batch is synced before the next batch is written.
+ *       journal can still be opened, unless no valid segment is left, and records the loss.
+ *   <li>If the bytes are before the recorded end of a sealed segment (any segment except the
+ *       newest), or a valid batch follows them, they are <em>damage</em>, which prevents the
+ *       journal from opening. A crash cannot cause damage, because each batch is synced before the
+ *       next batch is written.
  * </ul>
  */
 final class LogScan {
@@ -156,8 +157,9 @@ final class LogScan {
   }
 
   /**
-   * Returns a description of the loss if the valid data ends before the end that the manifest
-   * records, which means that acknowledged writes are missing. Otherwise returns empty.
+   * Returns a description of the loss if the valid data of the newest segment ends before the end
+   * that the manifest records, which means that acknowledged writes are missing. Otherwise returns
+   * empty.
    */
   Optional<String> lostEnd() {
     return lostEnd;
@@ -199,9 +201,9 @@ final class LogScan {
               ? damaged(file, header.isEmpty() ? 0 : end, recordedBytes)
               : "the file [" + file + "] is missing";
       if (header.isEmpty() && manifest.segments().size() == 1) {
-        // Report damage instead of a lost end, because the whole journal is lost. After a lost end
-        // the journal opens, and a Raft peer would find no events in it. The peer would then start
-        // as a new peer, without noticing that it had been a member of a group.
+        // Report damage instead of a lost end, because the whole journal is lost. A lost end would
+        // let the journal open. A Raft peer would then find no events and start as a new peer,
+        // without noticing that it had been a member of a group.
         onDamage.accept(loss + ", so the journal has no valid segment");
       } else if (isNewest) {
         lostEnd = Optional.of(loss);
@@ -212,9 +214,10 @@ final class LogScan {
   }
 
   /**
-   * Checks the segment files that are newer than the newest segment in the manifest. A segment is
-   * added to the manifest before its first batch is written, so a crash can leave one unlisted
-   * segment, but only an empty one. Any other unlisted newer file is reported as damage.
+   * Checks the segment files that are newer than the newest segment in the manifest. The log starts
+   * a segment by creating its file, adding it to the manifest, and only then writing its first
+   * batch. A crash can therefore leave one unlisted segment, but only an empty one. Any other
+   * unlisted newer file is reported as damage.
    */
   private void scanNewerThanManifest() throws IOException {
     Path newestListed = SegmentFiles.file(directory, manifest.newest().number());

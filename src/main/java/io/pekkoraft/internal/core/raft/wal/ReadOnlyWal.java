@@ -13,10 +13,11 @@ import java.util.SortedSet;
  * Read-only access to the directory of an embedded journal that no actor system has open. The
  * embedded journal is the library's Pekko Persistence plugin for the local disk, which stores
  * events in the segment files of a write-ahead log. The command-line tools use this class to
- * inspect and verify the journal of a stopped node. It does not change any file. Corrupt data is
- * reported and skipped, so that the remaining events can still be read.
+ * inspect and verify the journal of a stopped node. This class does not change any file. Corrupt
+ * data is reported and skipped, so that the remaining events can still be read.
  *
- * <p>This class is included only in the executable jar, not in the library jar.
+ * <p>This class is included only in the executable jar, which contains the command-line tools, and
+ * not in the library jar.
  */
 public final class ReadOnlyWal implements AutoCloseable {
   private final LogScan scan;
@@ -42,7 +43,7 @@ public final class ReadOnlyWal implements AutoCloseable {
   public record Event(String persistenceId, long sequenceNr, String manifest, byte[] bytes) {}
 
   /**
-   * Receives the events of one persistence id from {@link ReadOnlyWal#read}, and reports of the
+   * Receives the events of one persistence id from {@link ReadOnlyWal#read}, and is told about the
    * events that cannot be read.
    */
   public interface Listener {

@@ -5,6 +5,7 @@ package io.pekkoraft.internal.core.raft.wal;
  * EventIndex}. The persistence id and the sequence number identify the record that is expected at
  * this location, so that a reader can verify that it has read the right record.
  *
+ * @param segment the part of the log, stored in one file, that contains the record
  * @param offset the offset of the record in the segment's file, in bytes
  * @param size the size of the record, in bytes
  */

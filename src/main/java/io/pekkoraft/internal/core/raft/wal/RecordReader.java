@@ -6,13 +6,14 @@ import java.nio.channels.FileChannel;
 import java.util.List;
 
 /**
- * Reads records at known locations from the segment files of the embedded journal's write-ahead
- * log, for a replay or to copy them to a newer segment.
+ * Reads records at known locations from the segments (the files) of the embedded journal's
+ * write-ahead log, for a replay or to copy them to a newer segment.
  *
- * <p>Records that are close together in a file are fetched with a single read. The gap before each
- * additional record may be at most half of that record's size, so the reader reads at most 1.5
- * times the size of the requested records. Each reader opens its own file channels, because an
- * interrupt of its thread would close a shared channel.
+ * <p>Records that are close together in a file are fetched with a single read, which also covers
+ * the unwanted bytes between them. A record is added to a read only if the unwanted bytes before it
+ * amount to at most half of its size, so the reader reads at most 1.5 times the size of the
+ * requested records. Each reader opens its own file channels, because an interrupt of its thread
+ * would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
   /**

@@ -50,7 +50,8 @@ final class ReopeningWal implements AutoCloseable {
   /**
    * Opens the WAL for the first time.
    *
-   * @param readers the executor on which the WAL is reopened, which blocks
+   * @param readers the executor on which the WAL is reopened. Reopening blocks a thread of this
+   *     executor
    * @param backoff the minimum time from the start of a failed attempt to reopen the WAL until the
    *     next attempt
    * @param onError called when a write or an attempt to reopen the WAL fails

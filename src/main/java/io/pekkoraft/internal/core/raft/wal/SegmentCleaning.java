@@ -6,24 +6,28 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The policy for reclaiming disk space in the embedded journal's write-ahead log. All actors share
- * the log's segment files, so a few events that are never deleted could keep many nearly empty
- * files alive. <em>Cleaning</em> a segment copies its <em>needed</em> records (mainly the events
- * that have not been deleted) to the end of the log, so that the segment's file can be removed.
+ * The policy for reclaiming disk space in the embedded journal's write-ahead log, which is split
+ * into files called segments. All actors share these files, so a few events that are never deleted
+ * could prevent the removal of many files. <em>Cleaning</em> a segment copies its <em>needed</em>
+ * records (mainly the events that have not been deleted) to the end of the log, so that the
+ * segment's file can be removed.
  *
  * <p>This class chooses the segments to clean, and {@link SegmentedLog} copies the records. The
- * emptiest segments are cleaned first, which is the greedy policy of Rosenblum and Ousterhout, "The
- * Design and Implementation of a Log-Structured File System" (1992).
+ * <em>emptiest</em> segments, those with the smallest share of needed records, are cleaned first.
+ * This is the greedy policy of Rosenblum and Ousterhout, "The Design and Implementation of a
+ * Log-Structured File System" (1992).
  *
  * <p>The goal is that the segments occupy at most twice the size of the needed records. While they
- * occupy more, some segment is less than half full, so each copied byte frees more than two bytes.
+ * occupy more, the needed records fill less than half of some segment, so cleaning that segment
+ * removes a file of more than twice the size of the copied records.
  *
  * @param segmentBytes the size of a segment, in bytes
  */
 record SegmentCleaning(int segmentBytes) {
   /**
-   * Returns the segments to clean now, emptiest first. Writes wait while the records are copied, so
-   * no further segment is chosen once the records to copy amount to half a segment.
+   * Returns the segments to clean now, emptiest first. Segments are chosen while the remaining ones
+   * exceed the goal by more than the size of one segment. Writes wait while the records are copied,
+   * so no further segment is chosen once the records to copy amount to half a segment.
    *
    * @param sealed all segments except the newest, which has just been started and is still empty
    */

@@ -14,18 +14,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Names, creates and removes the segment files of the embedded journal's write-ahead log. When a
- * segment is removed, its file may be kept as a <em>spare</em> and reused for a later segment,
- * because a sync is faster if the write does not grow the file.
+ * Names, creates and removes the segment files, into which the embedded journal's write-ahead log
+ * is split. When a segment is removed from the log, its file may be kept as a <em>spare</em> and
+ * reused for a later segment, because a sync is faster if the write does not grow the file.
  */
 final class SegmentFiles {
   private static final Pattern SEGMENT_NAME = Pattern.compile("\\d{16}\\.segment");
   private static final String SPARE_SUFFIX = ".spare";
 
   /**
-   * The maximum number of spare files. When a Raft peer takes a snapshot and deletes its old
-   * events, several segments become free at once. With the default settings, a snapshot frees up to
-   * this many segments.
+   * The maximum number of spare files. Several spares are kept, because several segments can become
+   * free at once when a Raft peer takes a snapshot and deletes its old events.
    */
   private static final int MAX_SPARES = 8;
 
@@ -89,10 +88,10 @@ final class SegmentFiles {
     var newest = file(directory, manifest.newest().number());
     for (Path file : list(directory)) {
       if (file.compareTo(newest) > 0) {
-        // Delete a file that is newer than all segments in the manifest, instead of reusing it.
-        // Reuse renames a file and later overwrites its header. A power failure could undo the
-        // renaming and leave the header partially written, and LogScan treats a newer segment
-        // without a valid header as damage.
+        // Delete a file that is newer than all segments in the manifest, instead of making it a
+        // spare. A spare is renamed, and its header is overwritten when it is reused. A power
+        // failure could undo the renaming and leave the header partially written. LogScan would
+        // then find a newer segment without a valid header, and would refuse to open the log.
         Files.delete(file);
       } else if (!listed.contains(file)) {
         remove(file);

@@ -81,8 +81,9 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
 
   /**
    * Deletes the spare files (files of removed segments that are kept for reuse), and replaces the
-   * segments that are less than half full. A segment with an unreadable needed record is left in
-   * place, and {@link #scan} reports it. See {@link WalExtension#freeSpace}.
+   * segments whose needed records fill less than half of their file. A segment with an unreadable
+   * needed record is left in place, and {@link #scan} reports it. See {@link
+   * WalExtension#freeSpace}.
    */
   void freeSpace() {
     change(log::retireFiles);
@@ -107,7 +108,8 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
 
   /**
    * Applies a change to the log and waits for it to complete. The change is queued as a write
-   * without records, because only the thread that commits writes may change the log.
+   * without records, because only the thread that commits writes may append to the log or start a
+   * segment.
    */
   private void change(Change change) {
     GroupCommit.AtomicWrite write =

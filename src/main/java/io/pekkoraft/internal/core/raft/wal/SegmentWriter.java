@@ -65,7 +65,7 @@ final class SegmentWriter implements AutoCloseable {
     this.fileBytes = channel.size();
   }
 
-  /** Writes the header of a segment to a file, and creates the file if necessary. */
+  /** Writes the header of a segment to a file and syncs the file. Creates the file if necessary. */
   static void writeHeader(Path file, WalSegment.Header header) throws IOException {
     try (FileChannel channel =
         DataDirectory.openPrivate(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -127,8 +127,9 @@ final class SegmentWriter implements AutoCloseable {
   /**
    * Returns the file offset up to which the last batch is padded with zeros: the end of the file
    * system block in which the batch ends, unless the file ends earlier. The padding avoids partial
-   * writes of a block. Before the operating system overwrites only part of a block, it reads that
-   * block from disk, which would delay most writes to a reused file that is no longer cached.
+   * writes of a block. Before the operating system overwrites only part of a block that is not
+   * cached, it reads that block from disk. This read would delay most writes to a file that is
+   * reused from an earlier segment (see {@link SegmentFiles}).
    */
   private long paddedEnd() {
     long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;

@@ -15,15 +15,16 @@ import java.util.List;
  * <em>sealed</em>. A {@link WalManifest} file lists the segments and records how far each has been
  * written.
  *
- * <p>The record of an event is <em>needed</em> until the event is deleted or the record is copied
- * to a newer segment to reclaim space ({@link SegmentCleaning}). Events are deleted by appending a
- * <em>deletion record</em>, which marks all events of a persistence id up to a sequence number as
- * deleted. A deletion record is needed until the next one for the same persistence id is written.
+ * <p>The record of an event is <em>needed</em> until the event is deleted. Events are deleted by
+ * appending a <em>deletion record</em>, which marks all events of a persistence id up to a sequence
+ * number as deleted. A deletion record is needed until the next one for the same persistence id is
+ * written. If a record is copied to a newer segment to reclaim space ({@link SegmentCleaning}),
+ * only the copy is needed.
  *
  * <p>A segment without needed records is removed only when a new segment is started. At that point,
- * the deletion records and copies that made its records unneeded are themselves in sealed segments.
- * Therefore, if the end of the newest segment is lost, a persistence id may lose its latest writes,
- * but its remaining events have no gaps.
+ * the deletion records and copies that made its records unneeded are themselves in sealed segments,
+ * and cannot be lost with the end of the newest segment. After such a loss, a persistence id may
+ * lack its latest writes, but no event is missing between its remaining events.
  *
  * <p>Only one thread at a time may append or start a segment. Other threads may read and call
  * {@link #recordEnd} concurrently. The monitor of this object guards changes to the manifest.
@@ -288,7 +289,8 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Records in the manifest that an operator has accepted the most recent loss of acknowledged
-   * writes. Persistent actors other than Raft peers may then recover from the remaining events.
+   * writes. Until then, the recovery of persistent actors other than Raft peers fails. Afterward,
+   * they recover from the remaining events.
    */
   synchronized void acceptLoss() throws IOException {
     save(manifest.withLossAccepted());

@@ -297,8 +297,8 @@ final class Wal implements AutoCloseable {
 
   /**
    * Returns true if acknowledged writes have been lost from the end of the log and no operator has
-   * accepted that loss yet. Until the loss is accepted, persistent actors other than Raft peers
-   * cannot recover.
+   * accepted that loss yet. Until the loss is accepted, the recovery of persistent actors fails.
+   * Raft peers are exempt, because they check {@link #lastLoss} themselves.
    */
   boolean hasUnacceptedLoss() {
     return log.manifest().acceptedLoss() != lastLoss();
@@ -336,7 +336,8 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Starts a new segment in order to reclaim disk space. This method is queued as a write without
+   * Starts a new segment, which reclaims disk space because the log removes unneeded segments at
+   * that point (see {@link SegmentedLog#startSegment}). This method is queued as a write without
    * records, because only the thread that commits writes may change the log.
    */
   private List<LogRecord> startSegment() {

@@ -41,7 +41,9 @@ import scala.concurrent.Promise;
  * their recovery times out.
  */
 public final class WalExtension implements Extension {
-  /** The minimum time between two attempts to reopen a failed journal. */
+  /**
+   * The minimum time from the start of a failed attempt to reopen the WAL until the next attempt.
+   */
   private static final Duration REOPEN_BACKOFF = Duration.ofSeconds(1);
 
   private static final Id ID = new Id();
@@ -253,8 +255,8 @@ public final class WalExtension implements Extension {
 
   /**
    * Returns the space of deleted events to the file system now, instead of keeping it for later
-   * writes. Only segment files that are less than half full are rewritten, so this method copies
-   * fewer bytes than it frees. This method blocks.
+   * writes. This method copies the remaining records out of a segment file only if they fill less
+   * than half of the file, so it copies fewer bytes than it frees. This method blocks.
    */
   public static void freeSpace(ClassicActorSystemProvider system) {
     ifUsed(system).ifPresent(wal -> wal.scrub().freeSpace());

@@ -17,12 +17,13 @@ import java.util.Optional;
  *
  * @param format the format version of all files of the journal
  * @param journalId a random number that identifies the journal
- * @param segments the segments, oldest first. The newest segment may contain further batches after
+ * @param segments the segments, oldest first. The newest segment may contain further writes after
  *     its recorded end, because the manifest is not updated on every write
  * @param lastLoss a random number that changes whenever the journal finds acknowledged writes
  *     missing from the end of its log, or 0 if that has never happened
  * @param acceptedLoss the last value of {@code lastLoss} that an operator has accepted. While the
- *     two values differ, persistent actors other than Raft peers cannot recover
+ *     two values differ, the recovery of persistent actors fails. Raft peers are exempt, because
+ *     they check {@code lastLoss} themselves
  */
 record WalManifest(
     int format, long journalId, List<Extent> segments, long lastLoss, long acceptedLoss) {

@@ -34,7 +34,10 @@ public interface WalMetrics {
    */
   default void synced(int writes, long bytes, Duration duration) {}
 
-  /** Called after a write has failed. */
+  /**
+   * Called when a batch of writes has failed, for example because the disk is full. This method is
+   * not called for a write that the journal merely rejects.
+   */
   default void failed() {}
 
   /** Called once, to register a gauge for the number of writes that are waiting or in progress. */

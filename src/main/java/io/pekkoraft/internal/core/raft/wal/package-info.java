@@ -3,8 +3,8 @@
  * events on the node's local disk and does not replicate them. By default, Raft peers persist their
  * term, vote and log entries in this journal.
  *
- * <p>The events of all persistent actors in an actor system that use the plugin are appended to one
- * write-ahead log (WAL), which is split into segment files. Writes that are waiting at the same
+ * <p>Each actor system has one write-ahead log (WAL), to which the plugin appends the events of all
+ * its persistent actors. The log is split into segment files. Writes that are waiting at the same
  * time are written as one batch, with one sync (group commit). A write is acknowledged once it is
  * on disk. Missing or corrupt events are reported as errors.
  *

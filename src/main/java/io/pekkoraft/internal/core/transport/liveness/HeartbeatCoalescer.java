@@ -138,10 +138,10 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * Tracks the coalesced heartbeats that this node has received and that its followers have not
-   * answered yet. {@code RaftNode} uses this class to recognize the replies that may be delayed and
-   * coalesced as well. Such a reply is not urgent, because it only shows the leader that the
-   * follower is alive. Thread-safe.
+   * Tracks the coalesced heartbeats that this node has received and that the followers on this node
+   * have not answered yet. {@code RaftNode} uses this class to recognize the replies that may be
+   * delayed and coalesced as well. Such a reply is not urgent, because it only shows the leader
+   * that the follower is alive. Thread-safe.
    */
   public static final class UnansweredHeartbeats {
     /**

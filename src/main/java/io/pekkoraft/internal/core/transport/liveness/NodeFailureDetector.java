@@ -24,15 +24,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
+ * For example, {@code RaftNode} then fails the requests in flight to an unreachable node.
  *
- * <p>This class is the library's single source for the reachability of nodes. It is used to fail
- * requests to a silent node, by followers that watch their leader's node, by the gossip of the
- * placement layer (which decides which nodes hold the replicas of each Raft group), and for status
- * reports. This class sends the pings and handles locking and time; the rules are in {@link
- * NodeLiveness}. Each pong carries the node's uid, which changes when the node restarts.
+ * <p>This class sends the pings and handles locking and time; the rules are in {@link
+ * NodeLiveness}. A node answers a ping with a pong. Each pong carries the answering node's uid,
+ * which changes when that node restarts.
  *
- * <p>Along with the pings, the detector sends announcements of the peers (group members) that run
- * on this node, so that other nodes can learn their address. Thread-safe.
+ * <p>Along with the pings, the detector sends announcements of the peers (Raft group members) that
+ * run on this node, so that other nodes can learn the address of these peers. Thread-safe.
  */
 public final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
@@ -41,9 +40,8 @@ public final class NodeFailureDetector {
   private static final int ANNOUNCEMENTS_PER_PING = 20;
 
   /**
-   * The period after the first ping in which {@link #hasJustStarted} returns true. It is long
-   * enough to establish the first connections to the other nodes and to receive the placement
-   * layer's gossip from them.
+   * The period after the first ping in which {@link #hasJustStarted} returns true. It gives this
+   * node time to connect to the other nodes and to receive their first messages.
    */
   private static final Duration START_PERIOD = Duration.ofSeconds(5);
 

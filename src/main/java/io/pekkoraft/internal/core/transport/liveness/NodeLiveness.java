@@ -91,8 +91,8 @@ final class NodeLiveness {
     }
     lastPongs.put(node, lastPong);
     lastUids.put(node, uid);
-    // The transport reports a process as exited when a connection to it is refused. If this process
-    // was reported in that way, the pong disproves the report: its port was only closed briefly.
+    // The transport infers the exit of a process from refused and closed connections. If it has
+    // reported this process as exited, the pong disproves that report.
     endedUids.remove(node, uid);
     if (previous == null) {
       return List.of(new NodeEvent.Reachable(node, uid));

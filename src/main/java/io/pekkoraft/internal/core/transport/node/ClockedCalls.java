@@ -15,14 +15,17 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Sends and serves the requests of one {@link NodeService}, and synchronizes the {@link
- * io.pekkoraft.internal.core.common.clock.LogicalClock} of the two nodes with each call.
+ * io.pekkoraft.internal.core.common.clock.LogicalClock} of the two nodes with each call. Both nodes
+ * must use this class for the service.
+ *
+ * <p>A node's logical clock holds the highest offset that the node knows of. An offset is the
+ * position of a write in the order of all writes to the event store (the library's replicated Pekko
+ * Persistence journal). The event store uses the clock as a lower bound for new offsets.
  *
  * <p>The sender appends its clock value to each request and each successful reply. The receiver
- * removes the value and advances its own clock. The event store (the library's replicated Pekko
- * Persistence journal) uses that clock as a lower bound for offsets, which define the order of all
- * writes. A write that follows such a message therefore has a higher offset than the writes that
- * the sender knew of, even if the wall clocks of the nodes differ. Both nodes must use this class
- * for the service.
+ * removes the value and advances its own clock to at least that value. A write that follows such a
+ * message therefore has a higher offset than the writes that the sender knew of, even if the wall
+ * clocks of the nodes differ.
  */
 public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {

@@ -39,13 +39,15 @@ import org.slf4j.LoggerFactory;
  * Two kinds of sender have restricted access:
  *
  * <ul>
- *   <li>The node of a <em>discovered member</em>, a group member whose address {@link
- *       PeerDiscovery} has learned from another node of the group, may send only messages that
- *       concern that member's group.
+ *   <li>A <em>discovered member</em> is a group member whose address {@link PeerDiscovery} has
+ *       learned from another node of the group. A node that is known only in this way has no access
+ *       to other groups, or to services other than the discovery of its own group.
  *   <li>A <em>newcomer</em> is a node whose address is not known at all. With {@code
  *       pekko-raft.node.accept-newcomers} on, it may send pings, requests and announcements of its
  *       peers. Otherwise it may only call the services that accept newcomers.
  * </ul>
+ *
+ * Whatever a newcomer may send is also accepted from the node of a discovered member.
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
@@ -164,9 +166,10 @@ final class InboundMessageHandler {
 
   /**
    * Returns true if the node of a discovered member may send this message. Such a node is known
-   * only because another node of its group has reported it, so it is denied access to the other
-   * groups and services of this node. Messages between peers pass this check, and are validated by
-   * {@link #accepts} instead.
+   * only because another node of its group has reported it. Its client requests must therefore be
+   * for that group, and the only service that it may call is {@link PeerDiscovery}, for that group.
+   * All other kinds of message pass this check. Messages between peers are validated by {@link
+   * #accepts} instead.
    */
   private boolean concernsOwnGroup(Address node, NodeMessage message) {
     if (message instanceof ClientRequest request) {

@@ -357,8 +357,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Sets the locator that provides the nodes of a group's peers. Messages of a group without a
-   * locator are neither sent nor accepted.
+   * Sets the locator that provides the nodes of a group's peers. Until a group has a locator, the
+   * nodes of its peers are unknown, and inbound Raft messages of the group are dropped.
    */
   public void useLocator(String group, PeerLocator locator) {
     peerAddresses.useLocator(group, locator);
@@ -406,7 +406,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Returns true if the group's locator reports that no request depends on the group. See {@link
+   * Returns true if the group's locator reports that the group cannot be expected to serve
+   * requests, for example because it is still being bootstrapped. See {@link
    * PeerLocator#isInactive}.
    */
   public boolean isInactive(String group) {

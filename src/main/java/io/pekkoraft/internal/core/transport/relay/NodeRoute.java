@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
  *   relayed, draining ── unreachable ──▶ direct
  * </pre>
  *
- * <p>Requests must keep their order when the route changes. In the draining state, new requests are
- * therefore queued until a barrier ping has followed the earlier requests through the relay and has
- * been answered. The other changes of path happen only when the node is unreachable, and by then
- * the failure detector has already failed the requests in flight. Thread-safe.
+ * Requests must keep their order when the route changes. In the draining state, new requests are
+ * therefore queued until a ping (the <em>barrier ping</em>) has followed the earlier requests
+ * through the relay and has been answered. The other changes of path happen only when the node is
+ * unreachable, and the requests in flight to an unreachable node have already failed. Thread-safe.
  */
 final class NodeRoute {
   /**
@@ -66,15 +66,16 @@ final class NodeRoute {
   private int directPongs;
 
   /**
-   * The <em>barrier ping</em>, which is the first ping that was sent through the relay behind the
-   * last relayed request, or null if the route is not draining. A pong for this ping or a later
-   * ping shows that no relayed request is still in transit.
+   * The barrier ping, or null if the route is not draining. While the route is draining, the pings
+   * through the relay are sent with a size of 1 instead of 0, so that they cannot overtake requests
+   * (see {@link NodeTransport#send}). A pong for the barrier ping or a later ping therefore shows
+   * that no relayed request is still in transit.
    */
   private @Nullable Ping barrier;
 
   /**
    * The requests that were queued while the route was draining, as tasks that send them over the
-   * direct link. The queue is bounded by the node's general limit on requests in flight.
+   * direct link.
    */
   private final Deque<Runnable> held = new ArrayDeque<>();
 
@@ -207,10 +208,10 @@ final class NodeRoute {
   }
 
   /**
-   * Records a pong that arrived through the node {@code via}. If the direct link is broken and
-   * there is no relay yet, that node becomes the relay. If the pong answers the barrier ping, the
-   * route becomes direct again. Returns true if the pong came through the route's relay, and
-   * therefore proves that the node is reachable.
+   * Records a pong that arrived through the node {@code via}. If the route is direct and broken
+   * (see {@link #PINGS_TO_DECIDE}), that node becomes the relay. If the pong came through the relay
+   * and answers the barrier ping or a later ping, the route becomes direct again. Returns true if
+   * the pong came through the route's relay, and therefore proves that the node is reachable.
    */
   boolean onRelayedPong(Address via, Pong pong) {
     var isOnRoute = offerRelay(via);

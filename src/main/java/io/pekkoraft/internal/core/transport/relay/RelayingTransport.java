@@ -159,11 +159,11 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     /**
-     * Answers a relayed ping through the same relay. No pong is sent while this node's own route to
-     * the sender is still direct and the failure detector still reports the sender as reachable,
-     * although no direct pong has arrived recently. A pong would cause the sender to send requests
-     * through the relay, but this node would still send its replies over the direct link, where
-     * they would be lost.
+     * Answers a relayed ping through the same relay, unless this node has not yet noticed that its
+     * direct link to the sender is broken. That is the case if its route to the sender is direct
+     * and has had no recent pong, but the failure detector still reports the sender as reachable. A
+     * pong would then cause the sender to send requests through the relay, while this node would
+     * still send its replies over the direct link, where they would be lost.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());
@@ -183,9 +183,8 @@ public final class RelayingTransport implements NodeTransport {
 
     /**
      * Reports that a node's process has exited, unless messages to that node are being relayed. The
-     * wrapped transport infers the exit from a refused connection. A node that answers through a
-     * relay is still running, however, so the refused connection must have been caused by a
-     * firewall.
+     * wrapped transport infers the exit from refused and closed connections. A firewall that blocks
+     * the direct link can have the same effect, although the node is still running.
      */
     @Override
     public void processEnded(Address node) {

@@ -239,8 +239,8 @@ public final class ClientMessageFormat {
   }
 
   /**
-   * Returns true if the serialized reply carries the result of a state machine. In that case the
-   * request was executed, even if the result cannot be deserialized.
+   * Returns true if the serialized reply has one of the {@link #RESULT_TYPE_NAMES}. In that case
+   * the request was executed, even if its result cannot be deserialized.
    */
   boolean isResult(byte[] reply) {
     try {
@@ -396,8 +396,8 @@ public final class ClientMessageFormat {
       var mapper =
           RaftCbor.recordMapper()
               .registerModule(module)
-              // Tolerate unknown enum values, because a node with a newer version may report a kind
-              // of problem that this version does not define.
+              // Tolerate unknown enum values, because the diagnostics (Explanation) of a peer on a
+              // newer node may contain a Problem.Kind that this version does not define.
               .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
               .addMixIn(ReadConsistency.class, WithTypeProperty.class)
               .addMixIn(Propose.class, WithCommand.class)

@@ -393,8 +393,8 @@ public final class InboundRequests {
    *
    * <p>A request from before a restart may arrive after newer requests, and two uids do not show
    * which start was the later one. A sliding window of request numbers is therefore kept for each
-   * of the two most recently seen uids. Earlier uids are retired: their requests count as
-   * duplicates, because the processes that sent them have exited.
+   * of two uids. When a third uid appears, the uid that appeared first is <em>retired</em>: its
+   * process is assumed to have exited, and its requests count as duplicates.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
@@ -411,7 +411,7 @@ public final class InboundRequests {
 
     /**
      * Records a request, and returns true if it is new. Returns false if the request has arrived
-     * before, or is too old to be checked.
+     * before, has a retired uid, or is too old to be checked.
      */
     boolean recordIfNew(RequestId id) {
       var uid = id.requesterUid();

@@ -37,9 +37,10 @@ import org.jspecify.annotations.Nullable;
  * futures with a reply or an error. {@link InboundRequests} is the receiving side.
  *
  * <p>The type of an error shows whether the request may have taken effect. For example, a request
- * that could not be sent fails with {@link NotLeader} or {@link Overloaded} and is safe to retry. A
- * request to a node that then becomes unreachable fails with {@link OutcomeUnknown}. The number of
- * requests in flight is limited. Thread-safe.
+ * fails with {@link NotLeader} if there is no connection to the node, and with {@link Overloaded}
+ * if the send queue is full. In both cases the request was not sent, and is safe to retry. If the
+ * node becomes unreachable after a request was sent, the request fails with {@link OutcomeUnknown}.
+ * The number of requests in flight is limited. Thread-safe.
  */
 public final class OutboundRequests {
   private final Scheduler scheduler;

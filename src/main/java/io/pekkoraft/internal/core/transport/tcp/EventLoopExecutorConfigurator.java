@@ -19,18 +19,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A Pekko executor that runs the actors of a dispatcher on the {@link EventLoops}, the Netty
- * threads that also serve the connections between nodes. The dispatcher of the Raft peers uses this
- * executor to avoid handing messages from one thread to another.
+ * threads that also serve the connections between nodes. {@code pekko-raft-node.conf} selects this
+ * executor for the dispatcher of the Raft peers, so that fewer messages are handed from one thread
+ * to another.
  *
  * <p>An actor and its children on the same dispatcher run on the same thread, so that messages
  * between a peer and the child actor that persists its Raft log do not wake another thread. An
  * actor that blocks delays everything else on its thread, so the executor logs a warning about slow
- * actors.
+ * actors, at most once a minute.
  */
 public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigurator {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopExecutorConfigurator.class);
 
-  /** A warning is logged if one run of an actor's mailbox takes longer than this. */
+  /** An actor counts as slow if one run of its mailbox takes longer than this. */
   private static final long MAX_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -22,10 +22,11 @@ import java.util.zip.CRC32C;
  *                     {@link ReplicationFrames} or {@link FrameAssembler}; or else the position
  *                     of the message's manifest in
  *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
- * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
+ * content             the remaining bytes, in a format that depends on the type
  * </pre>
  *
- * <p>A bulk reply carries raw data, such as a piece of a file. Thread-safe.
+ * A bulk reply is a reply that carries raw data, such as a piece of a file. This class is
+ * thread-safe.
  */
 final class FrameFormat {
   static final int LENGTH_BYTES = 4;
@@ -64,8 +65,8 @@ final class FrameFormat {
   }
 
   /**
-   * Writes a bulk reply directly into a frame. This bypasses the general serializer, which would
-   * copy the large content four more times on the sender and the receiver together.
+   * Writes a bulk reply directly into a frame. This bypasses the {@link NodeMessageSerializer},
+   * which would make additional copies of the large content.
    */
   private static ByteBuf writeBulk(NodeMessage.Reply reply) {
     return finishFrame(

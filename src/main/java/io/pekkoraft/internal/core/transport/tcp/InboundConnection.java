@@ -153,7 +153,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
     var sender = from == null ? String.valueOf(context.channel().remoteAddress()) : from;
     if (failure instanceof ProtocolException || failure instanceof DecoderException) {
       listener.malformed(sender, failure);
-    } else { // For example a reset, because the other node has stopped.
+    } else { // The connection may have been reset, for example, because the other node has stopped.
       LOG.debug("The connection from {} failed and is closed", sender, failure);
     }
     context.close();

@@ -15,8 +15,10 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
  * Raft group does not block the log replication of another group.
  *
  * <p>Each group has one stream for its snapshot chunks and one for its log replication and other
- * Raft messages. Requests, replies, bulk replies and control messages such as pings each have one
- * stream for the whole connection.
+ * Raft messages. Requests, replies, {@linkplain #BULK_REPLIES bulk replies} and control messages
+ * each have one stream for the whole connection. Control messages include pings, and those
+ * heartbeats that {@linkplain AppendEntries#mayOvertake may overtake} the earlier messages of their
+ * group.
  *
  * @param group the name of the Raft group for a log or snapshot stream; otherwise the empty string
  */
@@ -43,8 +45,9 @@ record MessageStream(Kind kind, String group) {
   /**
    * Returns the stream in which a message is sent.
    *
-   * @param bytes the size that was passed to {@code NodeTransport.send}. A ping with a size above 0
-   *     is sent in the stream of requests, so that it cannot overtake them
+   * @param bytes the approximate size of the message's content, or 0 for a small, urgent message.
+   *     By passing a size above 0 for a ping, the sender puts the ping in the stream of requests.
+   *     The reply to that ping then shows that the earlier requests are no longer in transit
    */
   static MessageStream of(NodeMessage message, int bytes) {
     if (message instanceof PeerDelivery delivery) {

@@ -139,8 +139,8 @@ final class OutboundConnection {
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
-      // Reconnect immediately. If the other node has stopped, it refuses the connection, from which
-      // ProcessEndDetector learns of the stop before a ping times out.
+      // Reconnect immediately. If the other node has stopped, the attempt is refused, which lets
+      // ProcessEndDetector notice the stop before a ping times out.
       connect();
     }
   }

@@ -16,11 +16,11 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A Netty handler that drops the inbound data of a TLS connection until the {@code
- * SSLEngineProvider} has verified the TLS session. The provider can reject a node after a
- * successful handshake, for example because its certificate belongs to another cluster. Closing the
- * connection at that point is not enough, because the rejected node may have sent data together
- * with the last message of the handshake.
+ * A Netty handler that drops the inbound data of a TLS connection until the application's {@code
+ * SSLEngineProvider} (Pekko Artery's extension point for TLS) has verified the TLS session. The
+ * provider can reject a node after a successful handshake, for example because the node's
+ * certificate belongs to another cluster. Closing the connection at that point is not enough,
+ * because the rejected node may have sent data together with the last message of the handshake.
  */
 final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   private static final AttributeKey<CompletableFuture<NodeTls.Handshake>> PREPARED =
@@ -42,8 +42,8 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   static CompletableFuture<Void> addTo(Channel channel, NodeTls.Handshake tls) {
     var sslHandler = new SslHandler(tls.engine());
     var check = new SessionCheckHandler(tls);
-    // Add the check before the SslHandler, because the SslHandler starts the handshake as soon as
-    // it is added.
+    // The SslHandler starts the handshake as soon as it is added, so the check must already be in
+    // place. In the resulting pipeline, inbound data passes the SslHandler and then the check.
     channel.pipeline().addFirst(check).addFirst(sslHandler);
     // Fail the future when the channel closes, because an already closed channel starts no
     // handshake and so would never report a result.

@@ -12,7 +12,7 @@ import org.apache.pekko.actor.Address;
 
 /**
  * The settings of the library's TCP transport, under {@code pekko-raft.node.tcp}; see {@code
- * reference.conf}. This record is public only so that {@link SettingsReader} can create it.
+ * reference.conf}.
  *
  * @param portOffset the number that is added to a node's Artery port to get the port of its TCP
  *     transport; from -65534 to 65534, and not 0

@@ -59,7 +59,10 @@ public final class TcpTransport implements NodeTransport {
    */
   private static final int READ_TIMEOUT_SECONDS = 30;
 
-  /** An outbound connection is closed if sent data is not acknowledged within this time. */
+  /**
+   * An outbound connection is closed if sent data is not acknowledged within this time. This
+   * timeout applies only with epoll; see {@link SocketImplementation#setTcpUserTimeout}.
+   */
   private static final int TCP_USER_TIMEOUT_MILLIS = 5000;
 
   private final String self;
@@ -272,8 +275,8 @@ public final class TcpTransport implements NodeTransport {
     bootstrap
         .group(loops.group())
         .channel(sockets.client())
-        // The address is already resolved. Netty's resolver would retry a failed lookup, and block
-        // the event loop.
+        // The host name was looked up above. If that lookup has failed, Netty's resolver would
+        // repeat it and block the event loop.
         .disableResolver()
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)

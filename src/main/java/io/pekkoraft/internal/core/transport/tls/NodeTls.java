@@ -142,7 +142,8 @@ public final class NodeTls {
 
   /**
    * Returns the earliest expiry time in the certificate chain that this node would present on a new
-   * connection, or empty if the chain cannot be obtained from the provider's engines.
+   * connection, or empty if the chain cannot be obtained from the provider's engines. With a {@link
+   * PemEngineProvider}, the certificate of the authority that signed the chain also counts.
    */
   public Optional<Instant> expiry() {
     if (provider instanceof PemEngineProvider pem) {

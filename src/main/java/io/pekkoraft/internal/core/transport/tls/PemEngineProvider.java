@@ -22,8 +22,9 @@ import scala.Option;
  * {@code pekko-raft.tls}.
  *
  * <p>In addition to the usual validation of the certificate chain, the certificates of two nodes
- * must have a subject name in common, which serves as the name of the cluster. Host names and IP
- * addresses are not checked, because the address of a node can change.
+ * must share a name, either as their common name (CN) or as a DNS subject alternative name. That
+ * name serves as the name of the cluster. A certificate is not checked against the node's host name
+ * or IP address, because the address of a node can change.
  */
 public final class PemEngineProvider implements SSLEngineProvider {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */

@@ -214,10 +214,11 @@ final class JournalWrite {
   }
 
   /**
-   * Finishes the call. The result is completed last, because that allows the next call for the
-   * persistence id to start. The next call must find any gap that a rejected write has left in
-   * {@code SequenceGaps}. If that call belongs to a recovery, it also must not use the events that
-   * {@code RecoveryPrefetch} cached before this write, because they are outdated.
+   * Finishes the call. Completing the result allows the next call for the persistence id to start,
+   * so two things must happen first. The events that {@code RecoveryPrefetch} cached before this
+   * write are discarded, so that a recovery does not use outdated events. And unless the call has
+   * failed, any gap that a rejected write has left in the sequence numbers is recorded in {@code
+   * SequenceGaps}.
    */
   private void end(@Nullable Throwable failure) {
     store.prefetch().discard(id);

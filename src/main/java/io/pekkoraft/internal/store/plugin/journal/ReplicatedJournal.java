@@ -49,9 +49,9 @@ final class ReplicatedJournal extends DirectJournal {
   }
 
   /**
-   * Records the gap in the sequence numbers that a rejected write leaves. The actor continues to
-   * count after a rejection, so its next write would otherwise fail as if the store had lost
-   * events.
+   * Records the gap in the sequence numbers that a write leaves if it is rejected because an event
+   * adapter has thrown an exception. The actor does not reuse the sequence numbers of a rejected
+   * write, so its next write would otherwise fail as if the store had lost events.
    */
   @Override
   protected void onRejected(AtomicWrite rejected) {
@@ -87,10 +87,10 @@ final class ReplicatedJournal extends DirectJournal {
                     .thenCompose(
                         highest -> {
                           if (toSequenceNr < Long.MAX_VALUE) {
-                            // Reject the deletion if the actor has counted events up to this number
-                            // that the store no longer has, for example after a restore. An actor
-                            // deletes events because a snapshot replaces them, and that snapshot
-                            // may have been lost too.
+                            // Fail the deletion if the stored events do not reach toSequenceNr
+                            // (apart from known gaps), for example because a restore from a backup
+                            // has lost the latest events. An actor deletes events because a
+                            // snapshot replaces them, and that snapshot may have been lost too.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,
@@ -105,9 +105,9 @@ final class ReplicatedJournal extends DirectJournal {
 
   /**
    * Runs a call that changes the events of a persistence id, and then discards the prefetched page
-   * of that id. The snapshot store prefetches this first page of events when it loads a snapshot,
-   * to save requests during a recovery. The snapshot store does not wait for the journal's calls,
-   * so the page may not reflect the change.
+   * of that id. When the snapshot store loads a snapshot, it prefetches the first page of the
+   * following events, to save requests during a recovery. The snapshot store does not wait for the
+   * journal's calls, so the page may not reflect the change.
    */
   private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
     return order.run(

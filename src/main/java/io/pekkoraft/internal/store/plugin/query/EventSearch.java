@@ -24,14 +24,17 @@ import org.apache.pekko.stream.javadsl.Source;
  * time range. Operator tools use this class. An instance reads one page of results and can be run
  * only once.
  *
- * <p>Timestamps do not necessarily increase with the offsets, so the search cannot stop at the
- * first event that is too late. Instead, it asks the event groups (the Raft groups that each store
- * a share of the entities) which offsets they assigned during the time range, and filters the
- * events at those offsets by timestamp. Events that were imported from another journal or store, or
- * restored by undeleting their entity, have offsets that do not reflect their timestamps, so all of
- * these events must be filtered too. The search may therefore read many events that do not match,
- * so a page also ends after a limited number of bytes has been read, even if no event has been
- * found.
+ * <p>A feed is ordered by offset, which is the position of a write in the order of all writes to
+ * the event store. Timestamps do not necessarily increase with the offsets, so the search cannot
+ * stop at the first event that is too late. Instead, it asks the event groups (the Raft groups that
+ * each store a share of the entities) which offsets they assigned during the time range, and
+ * filters the events at those offsets by timestamp.
+ *
+ * <p>Two kinds of events have offsets that do not reflect their timestamps: events that were
+ * imported from another journal or store, and events that were written again to undo the deletion
+ * of their entity. The search also reads and filters these events if they could be within the time
+ * range. It may therefore read many events that do not match, so a page also ends after a limited
+ * number of bytes has been read, even if no event has been found.
  */
 public final class EventSearch {
   private static final int MAX_FOUND_BYTES = 1 << 20;
@@ -52,7 +55,7 @@ public final class EventSearch {
    * Creates a search for the events with timestamps from {@code since} (inclusive) to {@code
    * until}.
    *
-   * @param feed the feed to search, whose name must be qualified with its namespace
+   * @param feed the feed to search, whose name must include the tenant's {@link Namespace} prefix
    * @param until the end of the time range, exclusive
    */
   public EventSearch(PluginStore store, Feed feed, Instant since, Instant until) {

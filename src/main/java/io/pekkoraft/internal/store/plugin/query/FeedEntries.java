@@ -28,16 +28,18 @@ import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Creates streams of the serialized entries of feeds. A feed is the ordered sequence of entries
- * that a query reads, such as all events with one tag. Each materialization of a stream opens its
- * own {@link FeedReader}. {@link FeedSources} adds namespaces and deserialization on top of these
- * streams.
+ * Creates streams of the serialized entries of feeds. A feed is the sequence of entries that a
+ * query reads, such as all events with one tag. It is ordered by offset, the position of a write in
+ * the order of all writes to the event store. Each materialization of a stream opens its own {@link
+ * FeedReader}. {@link FeedSources} builds on these streams: it deserializes the entries, and
+ * translates between the application's names and the stored names.
  *
  * @param timeout the timeout for each request
  * @param isListed true if the readers are shown in the node's status. See {@link
  *     NodeReaders#open(FeedQuery, boolean)}
- * @param hasHeld true if the streams include the deleted events that are retained for projections
- *     ("held back"), even when no projection runs the stream
+ * @param hasHeld true if the streams include deleted events that the store retains because a
+ *     projection has not processed them yet. A stream that a projection runs includes these events
+ *     in any case
  */
 record FeedEntries(
     NodeReaders readers,
@@ -115,12 +117,15 @@ record FeedEntries(
    * must read.
    *
    * <p>The offsets of entries that were imported from another journal or store say nothing about
-   * their time, so by default the result is 0, and the query reads and filters all imported
-   * entries. The query can skip them if the feed has an entry that was written in this store before
-   * the start time, because all imported entries are older than that entry. This shortcut is not
-   * used if the data was exported from a store that, judging by its last offset, may have been
-   * written to at or after the start time. That store's clock may have been ahead, so its entries
-   * can have later timestamps than the entries that were written here.
+   * their time. By default the result is therefore 0, and the query reads all imported entries and
+   * filters them by timestamp. However, if the feed has an entry that was written in this store
+   * before the start time, the imported entries, which are older still, cannot match. The result is
+   * then {@link TimeStart#after}, which skips them.
+   *
+   * <p>The imported entries are never skipped if the store that exported them may have assigned
+   * offsets at or after the start time (see {@link TimeStart#mayPrecedeExport}). That store's clock
+   * may have been ahead, so its entries can have later timestamps than the entries that were
+   * written here.
    */
   Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();

@@ -21,10 +21,10 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
- * Looks up individual entries in a list of feeds without deserializing them. A feed is the ordered
- * sequence of entries that a query reads, such as all events with one tag. Operator commands use it
- * to find the event at an offset, for example before they skip that event or move the offset of a
- * projection.
+ * Looks up individual entries in a list of feeds without deserializing them. A feed is the sequence
+ * of entries that a query reads, such as all events with one tag, ordered by their offsets in the
+ * event store. Operator commands use this class, for example to identify an event that a projection
+ * has skipped, or to find the next event before they move the offset of a projection.
  */
 public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
   /**

@@ -64,8 +64,8 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * Returns the values of a feed in offset order across all event groups, starting after a {@link
-   * Sequence} offset or from the time of a {@link TimestampOffset}.
+   * Returns the values of a feed in offset order, starting after a {@link Sequence} offset or from
+   * the time of a {@link TimestampOffset}.
    *
    * @param decode deserializes an entry into its values. It must return the same values each time,
    *     because a query that resumes within an entry skips the delivered values by their index in

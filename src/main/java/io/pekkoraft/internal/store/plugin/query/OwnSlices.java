@@ -10,17 +10,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Selects the entries of a query by slices that one projection instance has to process. These are
- * the entries of the slices that the instance owns, except for those that a previous owner of a
- * slice has already processed.
+ * Selects the entries that one projection instance has to process, among the results of a query
+ * such as {@code eventsBySlices}. The instances of a projection divide Pekko's slices among
+ * themselves. An instance processes the entries of the slices that it owns, except for the entries
+ * that a previous owner of a slice has already processed.
  *
  * <p>For example, if the instance has taken over slice 7 from an instance that had reached offset
  * 500, it receives only the entries of slice 7 above 500, even if its own offset is 400.
  */
 final class OwnSlices {
   /**
-   * The offset up to which each slice has been processed, by qualified entity type and then indexed
-   * by slice. The value is {@code Long.MAX_VALUE} for a slice that the instance does not own.
+   * The offset up to which each slice has been processed. The key is the entity type, including the
+   * tenant's namespace prefix, and the array is indexed by slice. The offset is {@code
+   * Long.MAX_VALUE} for a slice that the instance does not own.
    */
   private final Map<String, long[]> processedTo = new HashMap<>();
 

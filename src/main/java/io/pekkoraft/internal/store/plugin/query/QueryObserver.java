@@ -21,15 +21,16 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  * inside its source.
  *
  * <p>The application gives the projection its source as an opaque stream, so the projection cannot
- * see which feeds (tags or entity types) the source reads. The projection therefore adds this
- * attribute to the stream. Pekko passes the attribute on to every query inside the stream, and the
- * queries call the methods of this interface.
+ * see which feeds (such as the events of one tag or entity type) the source reads. The projection
+ * therefore adds this attribute to the stream. Pekko passes the attribute on to every query inside
+ * the stream, and the queries call the methods of this interface. A query for the events of a
+ * single persistence id calls only {@link #skipsUnreadable}.
  */
 public interface QueryObserver extends Attributes.Attribute {
   /**
-   * Called for each query while the stream is being materialized. If a source combines several
-   * queries, all calls of this method happen before the first call of {@link #starts} or {@link
-   * #sharesOf}.
+   * Called for each query while the stream is being materialized. If several queries are
+   * materialized together, for example in a merge, this method is called for all of them before any
+   * of them calls {@link #starts} or {@link #sharesOf}.
    */
   void opens(FeedQuery query);
 
@@ -45,9 +46,10 @@ public interface QueryObserver extends Attributes.Attribute {
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
-   * Returns, for each feed, an offset such that the projection ignores all entities that were
-   * removed as a whole (by the operator commands {@code delete-entity} or {@code erase}) up to that
-   * offset. The query reads nothing until the result is available.
+   * Returns an offset for each feed. The query omits the events of an entity if an operator deleted
+   * the whole entity (with the command {@code delete-entity} or {@code erase}) at or before that
+   * offset, and does not call {@link #reachesGap} for these events. The query reads nothing until
+   * the result is available.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 

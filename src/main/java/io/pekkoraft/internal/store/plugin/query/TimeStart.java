@@ -21,14 +21,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Translates the start time of a query into offsets. It determines the offset after which the query
- * has to read, and which of the entries from there on belong to the result.
+ * Translates the start time of a query into offsets, which are positions in the order of all writes
+ * to the event store. It determines the offset after which the query has to read, and which of the
+ * entries from there on belong to the result.
  *
- * <p>An offset is a position in the order of all writes to the event store. A single offset is not
- * enough. Clocks may have been set back, so each event group (a Raft group that stores a share of
- * the entities) reports the ranges of offsets that it assigned at or after the time. In addition,
- * the offsets of entries that were imported from another journal or store say nothing about their
- * time, so those entries are selected by their timestamps.
+ * <p>Not all of those entries belong to the result, for two reasons. First, clocks may have been
+ * set back, so that a higher offset can have an earlier time. Each event group (a Raft group that
+ * stores a share of the entities) therefore reports the ranges of offsets that it assigned at or
+ * after the start time. Second, the offsets of entries that were imported from another journal or
+ * store say nothing about their time, so those entries are selected by their timestamps.
  *
  * @param ranges the reply of each event group that stores slices of the query's feed (the entries
  *     that it reads), by group number
@@ -82,8 +83,9 @@ record TimeStart(
   }
 
   /**
-   * Returns true if this store contains an imported export, and the exporting store may have been
-   * written to at or after the start time.
+   * Returns true if this store has imported data from another event store, and the time in the last
+   * imported offset is not before the start time. The other store may then have been written to at
+   * or after the start time.
    */
   boolean mayPrecedeExport() {
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
@@ -104,9 +106,10 @@ record TimeStart(
   }
 
   /**
-   * Returns the ranges of offsets above {@code after} that were assigned to the restored events of
-   * undeleted entities. These events keep their old timestamps, so their offsets do not reflect
-   * their times. The ranges are sorted by their start, and may overlap.
+   * Returns the ranges of offsets above {@code after} that were assigned to events that were
+   * written again to undo the deletion of their entity. These events keep their old timestamps, so
+   * their offsets do not reflect their times. The ranges are sorted by their start, and may
+   * overlap.
    */
   List<TimeRanges.Range> undeletedAfter(long after) {
     return ranges.values().stream()
@@ -128,8 +131,9 @@ record TimeStart(
    * Returns true if the query must skip this entry, provided that the query has not delivered any
    * entry yet. This applies to an entry with a timestamp before the start time in two cases: the
    * start time was in the future when the query started, or the difference is within the precision
-   * of the {@link TimeMark}s that map offsets to times. Otherwise, a much earlier timestamp comes
-   * from a clock that was set back, and the entry is delivered.
+   * of the {@link TimeMark}s that map offsets to times. In all other cases the entry is delivered,
+   * even if its timestamp is much earlier than the start time, for example because a clock was set
+   * back.
    */
   boolean isTooEarly(Entry entry) {
     var early = millis - entry.timestamp();

@@ -60,8 +60,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /**
    * Blocks until the stage completes, and returns its result. The wait is limited to ten times the
-   * request timeout. That limit uses a JDK timer, because requests never complete if the actor
-   * system terminates.
+   * request timeout, because pending requests never complete if the actor system terminates. The
+   * limit uses a JDK timer, which does not depend on the actor system.
    *
    * @throws IllegalStateException if the entity was changed concurrently
    */

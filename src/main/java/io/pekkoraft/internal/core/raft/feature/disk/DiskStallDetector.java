@@ -25,12 +25,12 @@ public final class DiskStallDetector implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
   /**
-   * The number of times that the timer fires during one disk timeout. A write and its confirmation
-   * are handed from thread to thread on their way to the disk and back, and wait for a free thread
-   * six times in total. The timer's message also waits for a thread each time the timer fires, and
-   * {@link #check} extends the timeout of the write by each of these delays. The timer must
-   * therefore fire more than six times, so that a shortage of threads is not mistaken for a stalled
-   * disk.
+   * The number of times that the timer fires during one disk timeout. The number must be high
+   * enough that a shortage of threads is not mistaken for a stalled disk. On their way to the disk
+   * and back, a write and its confirmation wait for a free thread six times in total. The timer's
+   * message also waits for a thread each time the timer fires, and {@link #check} adds each delay
+   * of the timer to the time that the write is allowed. With more than six checks, this extra time
+   * can make up for the six waits of the write.
    */
   private static final int CHECKS_PER_TIMEOUT = 10;
 

@@ -17,10 +17,10 @@ import java.util.OptionalLong;
  *
  * <p>In the Raft paper, the followers would wait for a whole election timeout. Here a follower asks
  * its node's failure detector to watch the leader. When the detector reports that the leader has
- * certainly stopped, the follower waits until its lease promise (its promise to the leader not to
- * vote for a limited time) has expired, and then shortens its timeout through {@link
- * StaggeredElection}. If the leader may only be slow or disconnected, the follower still relies on
- * its normal election timer.
+ * stopped, the follower waits until its lease promise (its promise to the leader not to vote for a
+ * limited time) has expired, and then shortens its timeout through {@link StaggeredElection}. The
+ * detector does not report a leader that is only slow or disconnected, so in that case the follower
+ * relies on its normal election timer.
  */
 public final class LeaderWatch implements PeerFeature {
   private final PeerContext context;
@@ -32,8 +32,8 @@ public final class LeaderWatch implements PeerFeature {
   /**
    * The leader that this follower is watching.
    *
-   * @param uid identifies the leader's process. A different uid means that the leader's node was
-   *     restarted, so that the peer on that node no longer leads
+   * @param uid a number that changes when the leader or its node is restarted. A different uid
+   *     therefore means that the watched leader has stopped
    */
   private record Watched(PeerId leader, long uid) {}
 
@@ -86,9 +86,10 @@ public final class LeaderWatch implements PeerFeature {
   }
 
   /**
-   * Returns true if {@code report} is about the watched leader and is still accurate. The report
-   * may have been deferred until the lease promise expired, and the leader's node may have answered
-   * again in the meantime. The failure detector is therefore asked once more.
+   * Returns true if {@code report} is about the watched leader, and the failure detector does not
+   * currently see that leader running with the reported uid. The detector is asked again because a
+   * report can be wrong, and because {@link #onPeerDown} may have deferred the report until the
+   * lease promise expired.
    */
   private boolean hasLeaderStopped(PeerDown report) {
     return watched.equals(Optional.of(new Watched(report.peer(), report.uid())))

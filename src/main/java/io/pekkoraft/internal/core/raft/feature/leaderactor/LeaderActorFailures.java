@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 public final class LeaderActorFailures implements PeerFeature {
   /**
    * The number of consecutive failures at which an actor is considered to keep failing. {@code
-   * LeaderActorSupervisor} restarts a failed actor after a backoff, so five failures take at least
-   * 3 seconds.
+   * LeaderActorSupervisor} restarts a failed actor after a backoff. With the default backoff, five
+   * failures in one term take at least 3 seconds.
    */
   private static final int MAX_FAILURES = 5;
 

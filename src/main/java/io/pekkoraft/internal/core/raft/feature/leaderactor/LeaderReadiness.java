@@ -65,7 +65,7 @@ public final class LeaderReadiness implements PeerFeature {
   }
 
   /**
-   * Replies with the current leadership period if the leader is ready. Otherwise the request is
+   * Replies with the term and the sentinel if the leader is ready. Otherwise the request is
    * ignored, and the sender asks again when it receives the {@code LeaderReady} event.
    */
   private void onRequest(GetLeadership request) {

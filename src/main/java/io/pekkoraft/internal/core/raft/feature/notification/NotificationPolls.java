@@ -79,8 +79,9 @@ public final class NotificationPolls implements PeerFeature {
   /**
    * Creates the feature, and applies the configured size limit to the peer's notification buffer.
    *
-   * @param whyNotServing supplies the explanation that is sent to a redirected subscriber if this
-   *     peer cannot serve clients; see {@link PeerFeature#whyNotServing}
+   * @param whyNotServing supplies the reason why this peer cannot serve clients, if there is one
+   *     (see {@link PeerFeature#whyNotServing}). The reason is included in the {@code NotLeader}
+   *     error that sends a subscriber to another peer
    */
   public NotificationPolls(
       PeerContext context,
@@ -209,10 +210,10 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   /**
-   * Completes all waiting polls. Each subscriber normally receives an empty page, which confirms
-   * that it is still in contact with the group. If this peer has no known leader, and may therefore
-   * be partitioned from the group, or if it cannot apply entries, it redirects its subscribers
-   * instead.
+   * Completes all waiting polls. Each subscriber normally receives a page without notifications,
+   * which confirms that it is still in contact with the group. If this peer has no known leader,
+   * and may therefore be partitioned from the group, or if it cannot apply entries, it replies with
+   * {@code NotLeader} instead, so that the subscribers try another peer.
    */
   private void expire() {
     takeWaiting().forEach(leader.isPresent() && canApply() ? this::answer : this::redirect);

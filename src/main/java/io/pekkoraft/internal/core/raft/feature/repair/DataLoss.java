@@ -17,8 +17,9 @@ import java.util.Optional;
  *   <li>An <em>incomplete</em> peer may have lost the most recent writes of its journal: terms,
  *       votes, log entries, and lease promises (promises to a leader not to vote for a limited
  *       time). Such a peer neither votes nor becomes a candidate.
- *   <li>A peer that has lost its snapshot has no state, so it applies no entries, and it leads only
- *       temporarily, to pass its log on to other peers. Its votes and acknowledgements depend only
+ *   <li>A peer that has lost its snapshot has no state, so it applies no entries and cannot serve
+ *       as the leader. If it wins an election, it only passes its log on to other peers and then
+ *       gives up leadership (see {@code InterimLeader}). Its votes and acknowledgements depend only
  *       on its journal, and remain valid.
  * </ul>
  *

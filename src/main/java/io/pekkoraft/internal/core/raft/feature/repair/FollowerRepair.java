@@ -18,21 +18,22 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Recovers the data that a follower has {@linkplain DataLoss lost} from the follower's leader.
- * {@link LeaderRepairs} implements the leader's side. The approach follows Alagappan et al.,
+ * Obtains from the leader the data that this follower has {@linkplain DataLoss lost}. {@link
+ * LeaderRepairs} implements the leader's side. The approach follows Alagappan et al.,
  * "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018), except that here the peer does
  * not know which writes it has lost.
  *
  * <p>A follower that has lost only its snapshot asks the leader for a new snapshot. The harder case
- * is an <em>incomplete</em> peer, which may have lost the most recent writes of its journal. Such a
- * peer may have forgotten a newer term, so its acknowledgements could let a deposed leader commit
- * entries. It therefore acknowledges nothing until the leader has committed a new entry without its
- * help. That entry is the <em>repair barrier</em>. The quorum that stored the barrier shares a peer
- * with every other quorum, which proves two things:
+ * is an <em>incomplete</em> peer, which may have lost the most recent writes of its journal (the
+ * storage for its term, vote and log). Such a peer may have forgotten a newer term, so its
+ * acknowledgements could let a deposed leader commit entries. It therefore acknowledges nothing
+ * until the leader has committed a new entry without its help. That entry is the <em>repair
+ * barrier</em>. The quorum that stored the barrier shares a peer with every other quorum, which
+ * proves two things:
  *
  * <ul>
- *   <li>No later leader was elected before the loss, so each committed entry that this peer has
- *       lost precedes the barrier.
+ *   <li>No leader of a term after the barrier's term was elected before the loss, so each committed
+ *       entry that this peer has lost precedes the barrier.
  *   <li>No candidate can still win with a vote that this peer has forgotten, because that
  *       candidate's log does not contain the barrier.
  * </ul>

@@ -20,19 +20,20 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * Replaces the whole log of a starting peer with a snapshot at a new, higher term and index, which
- * {@link NewStart} has chosen. {@code Recovering} runs this procedure before the peer becomes a
- * follower, if the peer's journal records that a new start is due.
+ * Replaces the whole log of a starting peer with a snapshot at a new, higher term and index. This
+ * position is called the <em>new start</em>, and {@link NewStart} chooses it. If the peer's journal
+ * (the storage for its term, vote and log) records that a new start is due, the role {@code
+ * Recovering} runs this procedure before the peer becomes a follower.
  *
  * <p>The procedure is needed after an operator has recovered from a lost quorum by making one
  * surviving peer the only member of a new group. Applications use terms and indexes as fencing
  * tokens, which must keep increasing, so the new group must continue above all numbers that the
- * former group may have used. The recovery tool cannot create the snapshot, because the tool does
- * not have the application's state machine. The tool cannot renumber the entries either, because a
- * command handler can read the index of its entry, and might compute a different state with a
- * different index. Therefore the peer itself applies its whole log at its next start, and takes a
- * snapshot at the new position. The snapshot takes effect with a single write to the journal. If
- * the peer crashes before that write is durable, it repeats the procedure.
+ * former group may have used. The operator's recovery tool cannot create the snapshot, because the
+ * tool does not have the application's state machine. The tool cannot renumber the entries either,
+ * because a command handler can read the index of its entry, and might compute a different state
+ * with a different index. Therefore the peer itself applies its whole log when it is next started,
+ * and takes a snapshot at the new position. The snapshot takes effect with a single write to the
+ * journal. If the peer crashes before that write is durable, it repeats the procedure.
  *
  * <p>The entries after the commit index are applied as well, because a leader that was lost may
  * have committed them.

@@ -23,14 +23,15 @@ import java.util.stream.LongStream;
  * <p>During a rolling deployment, some nodes run version 2 of a state machine while others still
  * run version 1. If each peer applied commands by its newest rules, the states of the peers could
  * diverge. Instead, the group has one <em>version in effect</em>, which only a log entry changes,
- * so every peer switches its rules at the same index. Followers report their version in their
- * replies to {@code AppendEntries}. The version is not raised while any member fails to answer.
+ * so every peer switches its rules at the same index. Followers report the newest version that they
+ * implement in their replies to {@code AppendEntries}. Except in the case below, the version is not
+ * raised while any member fails to answer.
  *
  * <p>A release may <em>drop</em> old versions, which means that its state machine no longer
  * implements them. A leader that has dropped the version in effect could not apply any command, so
- * it accepts no commands. Such a leader steps down if a follower reports a version below the
- * leader's oldest version. Otherwise it puts its oldest version into effect, even while a member is
- * down.
+ * it accepts no commands. Such a leader steps down if a follower reports a version below the oldest
+ * version that the leader implements. If no follower has reported such a version within an election
+ * timeout, the leader puts its oldest version into effect, even while a member is down.
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;

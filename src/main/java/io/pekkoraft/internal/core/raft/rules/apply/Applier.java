@@ -285,9 +285,9 @@ public final class Applier<State> {
    * A committed entry that this peer cannot apply, and the reason. The peer must not skip the entry
    * on its own, because other peers may have applied it and the states would diverge.
    *
-   * @param mayHaveChanged true if the command handler had returned a new state before the failure,
-   *     or was interrupted by an I/O error. The applier has reverted to the previous state object,
-   *     which undoes the command only if the state is immutable
+   * @param mayHaveChanged true if the command handler returned a new state before the failure, or
+   *     if the handler failed with an I/O error. The applier has reverted to the previous state
+   *     object, which does not undo changes that the handler made to that object in place
    */
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
@@ -455,11 +455,12 @@ public final class Applier<State> {
   /**
    * Serializes the values that a command's effect publishes. Returns empty if there are no values,
    * or if they cannot be sent to subscribers, in which case the loss is recorded in {@link
-   * #losing}. The command takes effect in both cases, so that its outcome does not depend on the
-   * serializers.
+   * #losing}. Under the current rules, the command takes effect despite such a loss, so that its
+   * outcome does not depend on the serializers.
    *
-   * @throws CommandFailed if the rules of release 0.3.0 apply to the command, and that release
-   *     rejected the command because of its published values
+   * @throws CommandFailed if the values cannot be sent, the legacy rules apply, and the command can
+   *     be undone because it has not modified the state in place. Release 0.3.0 rejected such a
+   *     command
    */
   private Optional<SerializedNotification> serializePublished(LogIndex index, List<Object> values) {
     if (values.isEmpty()) {

@@ -114,9 +114,10 @@ public final class NotificationBuffer {
   }
 
   /**
-   * Updates the buffer after the peer has loaded a snapshot. If the snapshot includes a command
-   * that published values and that this peer has not applied itself, the buffer would have a gap,
-   * so it is cleared. Otherwise the buffer is unchanged.
+   * Updates the buffer after the peer has loaded a snapshot. The snapshot may include a command
+   * that published values and that this peer has not applied itself. The buffer lacks the
+   * notification of that command, so all buffered notifications are discarded. If the snapshot
+   * includes no such command, the buffer is unchanged.
    *
    * @param lastPublished the value of {@link #lastPublished} that is stored in the snapshot
    */
@@ -161,10 +162,11 @@ public final class NotificationBuffer {
   }
 
   /**
-   * A compact form of a {@link SerializedNotification}, which needs two heap objects instead of
-   * six. The number of objects matters because buffered notifications outlive the young generation,
-   * so the garbage collector copies each of their objects several times.
+   * A compact form of a {@link SerializedNotification}, which needs only two heap objects, however
+   * many values it contains. The number of objects matters because buffered notifications outlive
+   * the young generation, so the garbage collector copies each of their objects several times.
    *
+   * @param size the {@link SerializedNotification#size} of the notification, in bytes
    * @param values the serialized values, each preceded by its length in four bytes
    */
   private record Packed(long index, long size, byte[] values) {

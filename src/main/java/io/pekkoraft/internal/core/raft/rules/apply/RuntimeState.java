@@ -41,9 +41,9 @@ public record RuntimeState(
   /**
    * Returns a copy whose time is advanced to the timestamp of the next entry.
    *
-   * @param isSameTerm true if the next entry has the same term as the previous entry. Only then did
-   *     the group have a leader throughout, so that the time between the entries is added to {@code
-   *     sessionMillis}
+   * @param isSameTerm true if the next entry has the same term as the previous entry. The time
+   *     between the two entries is added to {@code sessionMillis} only in that case, because the
+   *     group may have been without a leader between two terms
    */
   RuntimeState at(EntryTimestamp next, boolean isSameTerm) {
     var withLeader = isSameTerm ? next.elapsedMillis() - stamp.elapsedMillis() : 0;

@@ -109,13 +109,13 @@ public final class TimerChanges {
   }
 
   /**
-   * Serializes the command of a timer. If serialization fails, the peer stops applying entries. It
-   * can neither drop the timer nor reject the effect, because a peer that has the serializer would
-   * start the timer.
+   * Serializes the command of a timer. If serialization fails, the peer stops applying entries. The
+   * peer can neither drop the timer nor reject the effect, because another peer that has the
+   * serializer would start the timer, and the states of the two peers would diverge.
    *
    * <p>A different rule applies if release 0.3.0 accepted the command that starts the timer. As in
-   * that release, the effect is then rejected, provided that the failure is deterministic and the
-   * change to the state can be undone.
+   * that release, the effect is then rejected, provided that all peers are expected to fail in the
+   * same way and that the change to the state can be undone.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;

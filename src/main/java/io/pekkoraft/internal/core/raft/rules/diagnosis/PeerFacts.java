@@ -27,9 +27,8 @@ import java.util.SortedSet;
  * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer, or
  *     empty if no snapshot is being received
  * @param leader the facts that only a leader has, or empty in the other roles
- * @param failures the problems that other components of the peer have detected: an entry that
- *     cannot be applied, and failures of snapshots, of timers and of the application's actors that
- *     run on the leader
+ * @param failures the problems that other components of the peer have detected, for example that an
+ *     entry cannot be applied or that a snapshot has failed
  * @param otherGroups the peers of other groups that have recently sent messages to this peer, each
  *     mapped to the id of its group
  */

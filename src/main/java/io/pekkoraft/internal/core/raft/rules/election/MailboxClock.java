@@ -11,11 +11,13 @@ import java.util.function.LongSupplier;
  * clock, for example, a follower could conclude after a long garbage collection pause that its
  * healthy leader has failed.
  *
- * <p>The actor reports its timer through {@link #timerSet} and {@link #timerFired}. The clock
- * follows the monotonic clock until the timer is overdue by a grace period. The clock then stops,
- * and resumes when the actor handles the timer's message.
+ * <p>The clock detects such a stall from the lateness of a timer, which the actor reports through
+ * {@link #timerSet} and {@link #timerFired}. The clock follows the monotonic clock until the timer
+ * is overdue by a grace period. The clock then stops, and resumes when the actor handles the
+ * timer's message or sets a new timer.
  *
- * <p>Leases must not use this clock, because they expire in real time.
+ * <p>A lease, such as the period in which a leader answers reads without contacting its followers,
+ * must not be measured with this clock, because a lease also expires while the actor is stalled.
  */
 public final class MailboxClock {
   private final LongSupplier nanoTime;
@@ -75,8 +77,8 @@ public final class MailboxClock {
   /**
    * Records that the actor is handling the timer's message. If the clock had stopped, it resumes.
    *
-   * @return the amount by which the timer's delay exceeded the grace period, or zero if the timer
-   *     was on time
+   * @return the amount by which the timer's lateness exceeded the grace period, or zero if it did
+   *     not exceed the grace period
    */
   public Duration timerFired() {
     var delayNanos = isTimerSet ? nanoTime.getAsLong() - stoppedNanos - stopsAt : 0;

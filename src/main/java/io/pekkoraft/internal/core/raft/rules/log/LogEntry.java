@@ -26,9 +26,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
   public enum Kind {
     /**
      * An entry without a command. A leader appends a no-op at the start of its term in order to
-     * commit the entries of earlier terms (§8). A leader also appends a no-op to mark an index at
-     * which the peers compute a digest of their state, which the leader compares in order to detect
-     * diverged states.
+     * commit the entries of earlier terms (§8). A leader also appends no-ops to mark positions in
+     * the log, for example an index at which the peers compute a digest of their state, so that the
+     * leader can compare the digests and detect diverged states.
      */
     NO_OP(11),
     /** A command for the state machine. */
@@ -60,10 +60,10 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      */
     TIMER(8),
     /**
-     * Carries only a timestamp. The time on which timer delays are based continues from the last
-     * timestamp in the log after a restart (see {@code ElapsedClock}). While a timer is pending,
-     * the leader therefore appends such entries, so that a restart loses little of the time that
-     * the timer has already waited.
+     * Carries only a timestamp. The delays of the state machine's timers are measured with a clock
+     * that continues from the last timestamp in the log after a restart (see {@code ElapsedClock}),
+     * so the time between that timestamp and the restart is not counted. To keep this time short,
+     * the leader appends such entries while a timer is pending.
      */
     CLOCK(9),
     /**

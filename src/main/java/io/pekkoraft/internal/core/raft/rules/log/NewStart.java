@@ -8,11 +8,13 @@ import java.util.Optional;
 
 /**
  * Chooses the first term and log index of a group that may replace an earlier group of the same
- * name. Applications use terms and indexes as fencing tokens, so the new group must start above
- * every term and index that the earlier group has used. Otherwise, for example, the holder of a
- * lock from before a restore could have a higher token than the current holder.
+ * name. Applications use terms and indexes as fencing tokens: an external resource rejects a
+ * request whose token is lower than a token that it has already seen. The new group must therefore
+ * start above every term and index that the earlier group has used. Otherwise, for example, the
+ * holder of a lock from before a restore could have a higher token than the current holder.
  *
- * <p>A group starts at such a number in the following cases:
+ * <p>This class chooses one number, which is both the first term and the first index. A group
+ * starts at that number in the following cases:
  *
  * <ul>
  *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.
@@ -21,22 +23,24 @@ import java.util.Optional;
  *       either an earlier group was deleted or the state machine issues fencing tokens.
  * </ul>
  *
- * <p>Adding a fixed gap to the last known index would fail in two cases when a backup is restored.
- * If the earlier group was created after the backup was taken, the backup contains no index for it.
- * And a second restore of the same backup would repeat the tokens of the first restore. The number
- * is therefore derived from the wall clock: it is the time since the start of 2025, in units of 100
- * ns. No group sustains ten million entries per second, so the indexes of an earlier group cannot
- * have overtaken that clock. On 1 January 2027, the number is 630 720 000 000 000. It fits into the
- * 53 bits of a JavaScript integer until 2053.
+ * The number is derived from the wall clock: it is the time since the start of 2025, in units of
+ * 100 ns. No group sustains ten million entries per second, so the indexes of an earlier group
+ * cannot have overtaken that clock. On 1 January 2027, the number is 630 720 000 000 000. It fits
+ * into the 53 bits of a JavaScript integer until 2053.
+ *
+ * <p>Adding a fixed amount to the highest index in a backup would not be enough for a restore. The
+ * group that is being replaced may have been created after the backup was taken, in which case the
+ * backup says nothing about its indexes. And a second restore of the same backup would repeat the
+ * tokens of the first restore.
  */
 public final class NewStart {
   private static final long EPOCH_MILLIS = 1_735_689_600_000L;
   private static final long NUMBERS_PER_MILLI = 10_000;
 
   /**
-   * The gap that is added to the highest known term or index if the wall clock is behind that
-   * number. A group that appends a million entries per second needs 115 days to use this many
-   * indexes.
+   * The amount that {@link #after} adds to the highest known term or index if the number that is
+   * derived from the wall clock does not exceed that term or index. A group that appends a million
+   * entries per second needs 115 days to use this many indexes.
    */
   private static final long GAP_WITHOUT_CLOCK = 10_000_000_000_000L;
 
@@ -62,9 +66,9 @@ public final class NewStart {
    * the wall clock.
    *
    * <p>The terms and indexes in the backup may exceed the number that the wall clock gave at the
-   * time of the backup, because the group was started on a node whose clock was fast. In that case,
-   * the same excess is added to the number for the current time. Adding a fixed gap to {@code
-   * highestSaved} instead would give two restores of that backup the same first index.
+   * time of the backup, for example because the group was started on a node whose clock was fast.
+   * In that case, the same excess is added to the number for the current time. Adding a fixed gap
+   * to {@code highestSaved} instead would give two restores of that backup the same first index.
    *
    * @param highestSaved the highest term or index in the backup
    * @param savedMillis the time of the backup, in milliseconds since 1970
@@ -81,11 +85,13 @@ public final class NewStart {
    * replace an earlier group. The id is also the group's first index.
    *
    * <p>Every founding member (a peer with which the group is first started) must know that index.
-   * Two members that did not know it would start with an empty log, and could elect a leader in
-   * term 1. A founding member may learn of the group much later, through a message from any other
-   * member. The index is encoded in the id because the id is the one value that every such message
-   * carries and every member stores. Ids from this method are even, whereas the randomly chosen ids
-   * of other plain groups are odd.
+   * Members that did not know it would start with an empty log, and could elect a leader in term 1,
+   * which is below the terms of the earlier group. A founding member that starts late may learn of
+   * the group through a message from any other member. The index is therefore encoded in the id,
+   * which every such message carries and every member stores.
+   *
+   * <p>Ids from this method are even, whereas the randomly chosen ids of other plain groups are
+   * odd, so that {@link #of} can tell them apart.
    *
    * @param highestKnown the highest term or index that the earlier group is known to have used; see
    *     {@link #after}
@@ -96,8 +102,8 @@ public final class NewStart {
   }
 
   /**
-   * Returns the first index of a group whose id was created by {@link #idAfter}, which is
-   * recognized by being positive and even. Returns empty for any other id.
+   * Returns the first index of a group whose id was created by {@link #idAfter}, that is, whose id
+   * is positive and even. Returns empty for any other id.
    */
   public static Optional<LogIndex> of(GroupId id) {
     return id.value() > 0 && id.value() % 2 == 0

@@ -395,10 +395,10 @@ public final class RaftLog {
 
   /**
    * Returns true if {@code index} is at or after a skipped command, but before the {@code SKIP}
-   * entry that skips the command. A peer does not take a snapshot at such an index, because it may
-   * have applied the command before the {@code SKIP} entry arrived. The peer must then rebuild its
-   * state without the command, which is impossible from a snapshot that includes the command's
-   * effect.
+   * entry that skips the command. A peer must not take a snapshot at such an index, because it may
+   * have applied the command before the {@code SKIP} entry arrived. Once the {@code SKIP} entry is
+   * committed, such a peer must rebuild its state without the command, which is impossible from a
+   * snapshot that includes the command's effect.
    */
   public boolean isWithinSkip(LogIndex index) {
     return skips.spans(index);

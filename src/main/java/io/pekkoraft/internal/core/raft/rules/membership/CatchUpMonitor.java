@@ -8,9 +8,10 @@ import io.pekkoraft.LogIndex;
  * voter that lags behind could delay commits (thesis §4.2.1).
  *
  * <p>Progress is measured in rounds. A round is complete when the new voter has all entries that
- * were in the leader's log at the start of the round. The new voter has caught up when a round has
- * taken no longer than an election timeout, provided that the following round has not yet exceeded
- * that time.
+ * were in the leader's log at the start of the round, and the next round then starts. A round is
+ * <em>slow</em> if it takes longer than {@link Limits#roundNanos}, which the leader sets to the
+ * minimum election timeout. The new voter has caught up if the last completed round was not slow,
+ * and the current round is not slow so far.
  */
 public final class CatchUpMonitor {
   private final Limits limits;

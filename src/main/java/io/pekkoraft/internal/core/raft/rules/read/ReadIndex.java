@@ -16,10 +16,10 @@ import java.util.function.Consumer;
  * <p>Each read first waits for a <em>round</em> that starts after the read has arrived. On a
  * leader, this is a heartbeat round, in which the replies of a quorum prove that no newer leader
  * had been elected when the read arrived. On a follower, a round is a request to the leader for the
- * read index. The read then waits until the peer has applied the entries that were committed when
- * the round started.
+ * read index. The read then waits until the peer has applied the log through the read index, which
+ * is at least the commit index at the start of the round.
  *
- * <p>All reads that arrive while a round is in progress share the next round.
+ * <p>All reads that arrive between the starts of two consecutive rounds share the later round.
  *
  * @param <T> the type of a read
  */

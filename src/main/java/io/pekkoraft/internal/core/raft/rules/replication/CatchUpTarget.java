@@ -29,7 +29,8 @@ public final class CatchUpTarget {
    * Records the commit index that the leader announced.
    *
    * @param unappliedEntries the number of entries through {@code committed} that this peer has not
-   *     applied
+   *     applied. The caller passes {@code Long.MAX_VALUE} while the peer's disk is full, so that
+   *     the peer counts as far behind
    */
   public void commitAnnounced(LogIndex committed, long unappliedEntries) {
     if (!hasTarget || unappliedEntries > lagThreshold) {

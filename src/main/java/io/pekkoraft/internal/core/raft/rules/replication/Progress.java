@@ -52,8 +52,8 @@ public final class Progress {
   private LogIndex next;
 
   /**
-   * True if a probe is in flight. Each heartbeat clears this flag, because the probe may have been
-   * lost, unless {@link #isProbeLarge} is set.
+   * True if a probe is in flight. Unless {@link #isProbeLarge} is set, each heartbeat clears this
+   * flag, so that a lost probe is sent again.
    */
   private boolean isProbeSent;
 
@@ -92,8 +92,9 @@ public final class Progress {
   }
 
   /**
-   * Whether the follower has acknowledged all entries that the leader has sent to it, so that a
-   * heartbeat would give no new information about its log.
+   * Returns true if the state is {@code REPLICATE} and the follower has acknowledged all entries
+   * that the leader has sent to it. A heartbeat then gives no new information about the follower's
+   * log.
    */
   public boolean isUpToDate() {
     return state == State.REPLICATE && match.equals(next.previous());
@@ -252,8 +253,9 @@ public final class Progress {
 
   /**
    * Returns true if so many bytes are in flight to the follower that a heartbeat which is queued
-   * behind them may arrive too late. The leader then sends an additional out-of-band heartbeat,
-   * which can overtake the entries.
+   * behind them may arrive too late. The leader then sends an additional, <em>out-of-band</em>
+   * heartbeat. That heartbeat has index 0 as its previous position, so the follower can accept it
+   * even if it overtakes the entries in flight.
    */
   public boolean hasBulkInFlight() {
     return state == State.PROBE ? isProbeSent && isProbeLarge : window.bytes() >= BULK_BYTES;

@@ -85,8 +85,8 @@ public final class QuorumFirst {
   /**
    * Updates whether {@code follower} is deferred, after the commit index has advanced.
    *
-   * @param without true if the latest commit was made without this follower's acknowledgement, in
-   *     which case the follower is deferred
+   * @param without true if the follower is a voter and the latest commit was made without its
+   *     acknowledgement, in which case the follower is deferred
    */
   public void committed(PeerId follower, boolean without) {
     if (without) {

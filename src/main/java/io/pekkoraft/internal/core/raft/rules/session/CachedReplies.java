@@ -11,8 +11,9 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 final class CachedReplies {
   /**
    * The approximate memory that a cached reply needs in addition to its content, in bytes. It
-   * counts toward the limit on the total size of all replies, above which the {@link SessionTable}
-   * expires sessions. All peers must expire the same sessions, so this value must never change.
+   * counts toward the limit on the total size of all replies, and thereby affects which sessions
+   * the {@link SessionTable} expires. All peers must expire the same sessions, so this value must
+   * never change.
    */
   static final int OVERHEAD_BYTES = 64;
 

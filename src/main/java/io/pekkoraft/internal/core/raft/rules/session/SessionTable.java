@@ -13,11 +13,11 @@ import java.util.Map;
  * The open client sessions of a group, which prevent a command from being applied twice (thesis
  * §6.3). For example, a client retries a command because the leader failed before replying, so the
  * log contains the command twice. The table recognizes the second copy by its session and sequence
- * number, and returns the cached reply to the first copy.
+ * number, and returns the reply that was cached when the first copy was applied.
  *
  * <p>The table is replicated state, and is stored in the same snapshot as the state machine's
- * state. All peers make the same changes in the same order, so they expire the same sessions at the
- * same log index. This class is not thread-safe.
+ * state. All peers apply the same entries in the same order, so they expire the same sessions at
+ * the same log index. This class is not thread-safe.
  *
  * <p><b>Time.</b> The timestamps that are passed to this class measure the elapsed time during
  * which the group had a leader, and are derived from the entry timestamps in the log. The table's
@@ -34,9 +34,11 @@ import java.util.Map;
  *
  * <p>The size of a reply depends on the serializers, which may change between two replays of the
  * log. That size must not decide whether a session expires, because the session's later commands
- * would then be applied in one replay and rejected in the other. If the cached replies are too
- * large, the table therefore first discards their contents. Sessions expire only if the fixed
- * overhead per reply still exceeds the size limit, which depends only on the number of replies.
+ * would then be applied in one replay and rejected in the other. If the cached replies exceed their
+ * total size limit, the table therefore first discards their contents. Each reply then counts only
+ * with a fixed overhead, so the total depends only on the number of replies. Sessions expire only
+ * if this total still exceeds the limit. For an exception to this rule, see {@link
+ * #setLegacyRules}.
  */
 public final class SessionTable {
   /**
@@ -217,10 +219,7 @@ public final class SessionTable {
     }
   }
 
-  /**
-   * Encodes the table for a snapshot (§7). Peers that have applied the same entries produce the
-   * same bytes.
-   */
+  /** Encodes the table for a snapshot (§7). */
   public Bytes encode() {
     requireNotApplying();
     return SessionTableFormat.encode(this);
@@ -357,8 +356,8 @@ public final class SessionTable {
        */
       OUT_OF_ORDER,
       /**
-       * The session has expired or never existed. The command is not applied now; whether an
-       * earlier copy was applied is no longer known.
+       * The session has expired, was closed or never existed. The command is not applied now;
+       * whether an earlier copy was applied is no longer known.
        */
       EXPIRED
     }

@@ -39,9 +39,9 @@ public record SnapshotAck(
     INSTALLED,
     /**
      * The follower cannot install the snapshot yet, because its state machine's data on disk is
-     * older than the snapshot, and the follower is not copying that data at the moment. The leader
-     * must offer the same snapshot again instead of a newer snapshot, so that the follower's data
-     * can catch up with it.
+     * older than the snapshot. Unlike with {@link #COPYING}, the follower has either not started to
+     * copy the data or has almost finished. The leader must offer the same snapshot again instead
+     * of a newer snapshot, so that the follower's data can catch up with it.
      */
     BEHIND,
     /**

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.core.common.util.Bytes;
  * snapshot it has received.
  *
  * @param round a counter that increases whenever the leader resumes the transfer after a missing
- *     chunk or a timeout. The reply repeats the round, so that the leader can recognize outdated
- *     replies
+ *     chunk or schedules a new probe. The reply repeats the round, so that the leader can recognize
+ *     outdated replies
  * @param offset the offset of {@code content} in the snapshot, in bytes
  * @param checksum the CRC-32C of {@code content}
  */

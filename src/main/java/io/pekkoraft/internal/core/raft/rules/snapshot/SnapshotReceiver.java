@@ -110,14 +110,14 @@ public final class SnapshotReceiver {
    * Handles a chunk from the leader of the current term, and returns the step that the caller must
    * perform.
    *
-   * <p>If the follower has already committed all entries that the chunk's snapshot includes, the
-   * caller must respond with {@link #replyInstalled} instead of calling this method. Otherwise a
-   * late chunk could restart a transfer that has already completed.
+   * <p>If the follower does not need the chunk's snapshot, the caller must respond with {@link
+   * #replyInstalled} instead of calling this method. Otherwise a late chunk could restart a
+   * transfer that has already completed.
    */
   public Step onChunk(SnapshotChunk chunk) {
     var isOutdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
-    // After a failed attempt, ignore everything except a probe, because chunks that are still in
-    // flight must not start the next attempt immediately.
+    // After an attempt has ended, ignore everything except a probe. If the attempt has failed, the
+    // chunks that are still in flight must not start the next attempt immediately.
     var isLeftOver = latestChunk != null && state == State.IDLE && !chunk.isProbe();
     if (isOutdated || isLeftOver || !chunk.isValid()) {
       return IGNORE;

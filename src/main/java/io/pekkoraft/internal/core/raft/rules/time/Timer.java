@@ -78,8 +78,9 @@ public record Timer(
   }
 
   /**
-   * Returns the size of the timer's name and serialized command, in bytes. This size counts toward
-   * the limit on the total size of a group's timers.
+   * Returns the size of the timer: the number of characters in its name plus the number of bytes in
+   * its serialized command. This size counts toward the limit on the total size of a group's
+   * timers.
    */
   int size() {
     return name.length() + command.size();

@@ -16,12 +16,13 @@ import scala.math.Ordering$;
 
 /**
  * The pending timers of a group's state machine, ordered first by the clock on which their deadline
- * is measured and then by the deadline. The leader uses the table to find the timers that are due.
+ * is measured ({@link Timer.Clock}) and then by the deadline. The leader uses the table to find the
+ * timers that are due.
  *
  * <p>The table is immutable. A change takes logarithmic time and returns a new table that shares
  * most of its structure with the old table. A snapshot can therefore capture any number of timers
- * without copying them, and if the effect of a command is rejected, its timer changes can be
- * discarded by keeping the old table.
+ * without copying them, and a command's changes to the timers can be undone by keeping the old
+ * table.
  */
 public final class TimerTable implements Iterable<Timer> {
   private static final Comparator<Timer> FIRING_ORDER =
@@ -146,7 +147,10 @@ public final class TimerTable implements Iterable<Timer> {
     return byName.size();
   }
 
-  /** Returns the total size of the names and serialized commands of all timers, in bytes. */
+  /**
+   * Returns the total size of the names and serialized commands of all timers, in bytes. Each
+   * character of a name counts as one byte.
+   */
   public long bytes() {
     return bytes;
   }
