@@ -7,8 +7,9 @@ package io.pekkoraft;
  * instead.
  *
  * <p>Only the outermost class needs to implement this interface. Its fields may hold records,
- * sealed interfaces, enums, {@code Optional}, collections, maps with simple keys, and PCollections,
- * all without annotations. Sets and maps keep their order. The settings of Pekko's {@code
- * jackson-cbor} serializer apply, including its modules and migrations.
+ * sealed interfaces, enums, {@code Optional}, collections, maps and PCollections, all without
+ * annotations. The keys of a map may be strings, numbers, enums, UUIDs or times. Sets and maps keep
+ * their order. The settings of Pekko's {@code jackson-cbor} serializer apply, including its modules
+ * and migrations.
  */
 public interface CborSerializable {}

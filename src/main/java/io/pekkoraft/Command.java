@@ -8,10 +8,14 @@ package io.pekkoraft;
  * record Add(long amount) implements Command<Long>, CborSerializable {}
  * }</pre>
  *
- * <p>The command must implement {@link CborSerializable} or have another serializer binding. The
- * result needs neither the marker interface nor a binding if {@code Result} is its exact type, such
- * as {@code List<Job>} or a sealed interface. If a class cannot implement {@code Command}, for
- * example because it is generated, wrap it in a record that does.
+ * The command must implement {@link CborSerializable} or have another serializer binding. If a
+ * class cannot implement {@code Command}, for example because it is generated, wrap it in a record
+ * that does.
+ *
+ * <p>A result without a serializer binding is serialized as the type that the command declares for
+ * {@code Result}. That type must be specific enough to read the result back: for example the
+ * result's own class, a sealed interface, or a collection such as {@code List<Job>}, but not {@code
+ * Object}.
  *
  * @param <Result> the type of the result
  */

@@ -72,20 +72,29 @@ public final class CommandContext {
    * never has. A group starts over when it is restored from a backup, or when an operator recovers
    * it from a lost quorum.
    *
-   * <p>The former group, that is, the group as it ran before the restore or recovery, may have
-   * applied further commands after the state that was restored. A right that was granted at a lower
-   * index, such as a lock, may therefore have expired or been released in the former group,
-   * although the restored state still shows it.
+   * <p>The restored state may lack the last commands that the group applied before the restore or
+   * recovery. Suppose that the state shows a right, such as a lock, that was granted at an index
+   * below {@code restoredAt()}. The handler should not assume that this right is still valid,
+   * because it may have expired or been released in the meantime.
    *
-   * <p>The creation of a new group also counts as starting over if the group may be replacing a
-   * former group of the same name. This applies to every group that {@code ClusterRaft} runs. It
-   * applies to a group that the application spawns itself if the former group was deleted, or if
-   * {@link StateMachine#issuesFencingTokens()} returns true.
+   * <p>A newly created group may also report that it has started over. If it could be replacing an
+   * earlier group of the same name, its log starts at a high index instead of 1, so that it does
+   * not repeat the earlier group's indexes. This method then returns that index. A new group starts
+   * at a high index in these cases:
    *
-   * <p>A standby cluster is a copy that is kept up to date from the continuous backup, so that it
-   * can take over. If the standby takes over as planned, with every command of the former group,
-   * this index does not change. If an operator forces it to take over although commands may be
-   * missing, that counts as a restore.
+   * <ul>
+   *   <li>{@code ClusterRaft} runs the group.
+   *   <li>The application spawns the group itself, and an earlier group of the same name was
+   *       deleted.
+   *   <li>The application spawns the group itself, and the state machine declares that other
+   *       systems use its indexes or terms as {@linkplain StateMachine#issuesFencingTokens()
+   *       fencing tokens}.
+   * </ul>
+   *
+   * A standby cluster is a copy that is kept up to date from the continuous backup, so that it can
+   * take over. If the standby takes over as planned, without losing any command, this index does
+   * not change. If an operator forces it to take over although commands may be missing, that counts
+   * as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;

@@ -49,10 +49,11 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   }
 
   /**
-   * Returns the default snapshot format for {@code machine}. That is this format if the declared
-   * state type is a collection, an optional value, an enum or another JDK class, and {@link
-   * SnapshotFormat#serialized} otherwise. A state class of the application needs a serializer
-   * binding, because Pekko applies Jackson migrations only to classes with a binding.
+   * Returns the default snapshot format for {@code machine}. If the declared state type is a
+   * collection, an optional value, an enum or another JDK class, the result is a {@code
+   * DeclaredStateFormat}. For any other state class, the result is {@link
+   * SnapshotFormat#serialized}, which requires a serializer binding. The binding is required
+   * because Pekko applies Jackson migrations only to classes that have one.
    */
   static <S> SnapshotFormat<S> of(Serialization serialization, StateMachine<S> machine) {
     var type =

@@ -240,8 +240,8 @@ public abstract sealed class RaftException extends RuntimeException {
 
   /**
    * Indicates that the client session, which the group uses to detect duplicate commands, has
-   * expired, was closed, or was never opened (thesis §6.3). This attempt had no effect, but an
-   * earlier attempt to send the same command may have taken effect.
+   * expired, was closed, or was never opened (Ongaro's Raft thesis §6.3). This attempt had no
+   * effect, but an earlier attempt to send the same command may have taken effect.
    */
   public static final class SessionExpired extends RaftException {
     private static final long serialVersionUID = 1L;
@@ -266,8 +266,8 @@ public abstract sealed class RaftException extends RuntimeException {
   }
 
   /**
-   * Indicates that a subscription to published values has failed, because it cannot continue
-   * without missing values. The notifications that were delivered before the failure have no gap.
+   * Indicates that a subscription to published values has failed. A subscription fails instead of
+   * skipping values, so the notifications that were delivered before the failure have no gap.
    */
   public static final class SubscriptionFailed extends RaftException {
     private static final long serialVersionUID = 1L;

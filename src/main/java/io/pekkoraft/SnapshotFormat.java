@@ -20,7 +20,10 @@ import org.apache.pekko.serialization.Serializers;
  * large state does not have to be in memory twice.
  */
 public interface SnapshotFormat<State> {
-  /** Writes {@code state}. The output must not depend on the peer that writes it. */
+  /**
+   * Writes {@code state}. Every peer must be able to read the output and obtain the same state,
+   * because a leader may send its snapshot to other peers.
+   */
   void write(State state, OutputStream out) throws IOException;
 
   /**
@@ -57,7 +60,8 @@ public interface SnapshotFormat<State> {
    * <p>The default implementation returns {@code state} itself, which is correct for an immutable
    * state. For a state that is stored off-heap, return a view of its current content that later
    * commands do not change. If the result is a different object from {@code state}, the peer
-   * assumes that commands change the state in place.
+   * assumes that commands change the state in place. It then restarts after an I/O error in a
+   * command, instead of retrying the command on a state that may be partly changed.
    */
   default State freeze(State state) {
     return state;

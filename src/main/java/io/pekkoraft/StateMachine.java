@@ -39,7 +39,7 @@ import org.apache.pekko.serialization.Serialization;
  * command's result, because other peers may be able to apply the command. The peer then retries the
  * command. It applies no further entries until an attempt succeeds, or until an operator makes all
  * peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O
- * error restarts the peer, which rebuilds the state from its snapshot and its log.
+ * error restarts the peer instead. The peer then rebuilds the state from its snapshot and its log.
  *
  * @param <State> the type of the replicated state
  */
@@ -97,12 +97,14 @@ public abstract class StateMachine<State> {
    * fencing tokens, that is, as increasing numbers by which they reject outdated requests. The
    * default is false, and the result must be a constant.
    *
-   * <p>When a group that the application spawns itself is bootstrapped on empty disks, its terms
-   * and indexes normally start at 1. The group would then repeat the tokens of a former group whose
-   * disks were lost. If this method returns true, the group instead starts at a term and an index
-   * that are derived from the wall clock, such as 630720000000000. A group that {@code ClusterRaft}
-   * runs always starts in this way. The result has no effect on an existing group, or on a
-   * simulated group of the test kit.
+   * <p>When a group is bootstrapped on empty disks, its terms and indexes normally start at 1. The
+   * group would then repeat the tokens of a former group whose disks were lost. If this method
+   * returns true, the group instead starts at a term and an index that are derived from the wall
+   * clock, such as 630720000000000 (the time since the start of 2025, in units of 100 ns).
+   *
+   * <p>The result matters only if the application spawns the group's peers itself. A group that
+   * {@code ClusterRaft} runs always starts at such a term and index. The result has no effect on an
+   * existing group, or on a simulated group of the test kit.
    */
   public boolean issuesFencingTokens() {
     return false;

@@ -66,20 +66,25 @@ public record Problem(
   public enum Check {
     /** The readiness check, which determines whether the node should receive requests. */
     READY,
-    /** The startup check, which fails only for a problem that the node itself can solve. */
+    /**
+     * The startup check, which ignores problems that the node cannot solve, such as a group without
+     * a reachable quorum. {@link Kind#NO_LEADER} fails this check, but if the node cannot reach a
+     * quorum of the group, the health checks do not report that kind. They treat the problem as
+     * {@link Kind#QUORUM_UNREACHABLE} instead.
+     */
     STARTED,
     /** The liveness check, which fails only for a problem that a restart can solve. */
     ALIVE
   }
 
   /**
-   * The type of a problem. Each kind has a fixed severity. If a kind is declared with a health
-   * check, it fails that check and all checks that precede it in {@link Check}. The other kinds
-   * fail no health check.
+   * The type of a problem. Each kind has a fixed severity, and fails a fixed set of health checks,
+   * which may be empty (see {@link Problem#fails}). A kind whose declaration names a {@link Check}
+   * fails that check and all checks that precede it.
    *
    * <p>In the descriptions, the <em>event store</em> is the set of Raft groups that store the data
    * of Pekko Persistence. A <em>replica</em> is a peer that the library has placed on a node,
-   * together with the peer's data.
+   * together with the peer's data. Section numbers such as §7 refer to the Raft paper.
    */
   public enum Kind {
     // Problems that any peer can have.
@@ -242,8 +247,8 @@ public record Problem(
     GROUPS_UNAVAILABLE(Severity.ERROR),
     GROUPS_REFUSING_WRITES(Severity.ERROR),
     /**
-     * Nodes have been closed for writes, because a standby cluster (a copy that is kept up to date
-     * from the continuous backup) may take over or has taken over.
+     * Some nodes refuse writes, because a standby cluster (a copy that is kept up to date from the
+     * continuous backup) may take over or has taken over.
      */
     CLOSED(Severity.ERROR),
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
@@ -283,8 +288,9 @@ public record Problem(
     MORE_GROUPS_NEEDED(Severity.WARNING),
 
     /**
-     * A group that {@code ClusterRaft} runs does not serve requests yet, or nodes have not
-     * initialized its state machine with {@code ClusterRaft.init}.
+     * A group that {@code ClusterRaft} runs is waiting. Either the group does not have all its
+     * replicas yet and therefore serves no requests, or the application has not called {@code
+     * ClusterRaft.init} for the group's state machine on some nodes.
      */
     MACHINE_WAITING(Severity.WARNING),
 

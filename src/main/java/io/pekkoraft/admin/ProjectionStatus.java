@@ -33,9 +33,9 @@ import org.apache.pekko.annotation.ApiMayChange;
  *     rebuilt. Setting an offset manually counts as one skip
  * @param partitionOffsets the entries of Pekko's {@code MergeableOffset}, which holds one offset
  *     for each partition of a source such as a Kafka topic. All instances share these entries
- * @param rebuild the rebuild of the view, if one is in progress. The other components describe the
- *     rows that are served to readers, except that {@code state} also covers the instances of the
- *     rebuild
+ * @param rebuild the rebuild of the view, if one is in progress. The other components of this
+ *     record describe the rows that are served to readers, except that {@code state} also covers
+ *     the instances of the rebuild
  * @param gap whether the projection has missed events. For a view, this refers to the rows that are
  *     served to readers
  * @param heldBack the deleted events that are retained because this projection has not processed
@@ -95,8 +95,9 @@ public record ProjectionStatus(
   /**
    * Describes the events that have been deleted but are retained on the disks ("held back") until a
    * projection has processed them. Events are retained for at most half of {@code
-   * pekko-raft.event-store.erase-within}. Each Raft group of the event store counts its retained
-   * events about once a second, and less often if there are many.
+   * pekko-raft.event-store.erase-within}, the time within which deleted data must be removed from
+   * the disks. Each Raft group of the event store counts its retained events about once a second,
+   * and less often if there are many.
    *
    * @param events the number of retained events. If a deleted event of an entity is retained, the
    *     count also includes that entity's later deleted events
@@ -142,7 +143,7 @@ public record ProjectionStatus(
    *     comes after the stored offset. The lag is 0 only if there is no such event, and empty if it
    *     is unknown, for example before the instance first starts. For a source outside this event
    *     store, the lag is the age of the oldest envelope that the instance has received and not
-   *     committed, and is never 0
+   *     committed. That age is reported as at least 1
    * @param failuresInARow the number of failures since the instance last made progress
    * @param lastFailure the most recent failure of the instance. The failure is forgotten when the
    *     instance leaves its node
@@ -164,10 +165,11 @@ public record ProjectionStatus(
    *     that write them
    * @param waitsFor a human-readable description of what must happen before the switch, apart from
    *     catching up
-   * @param frozen true if events are currently not applied to the old rows, so that the new rows
-   *     can catch up with them. The old rows are normally frozen for at most a few seconds before
-   *     the switch, but they are frozen for the whole rebuild if the view's source is not this
-   *     event store
+   * @param frozen true if events are currently not applied to the old rows, so that the rebuild can
+   *     catch up. The old rows are normally frozen for at most a few seconds before the switch, but
+   *     they are frozen for the whole rebuild if the view's source is not this event store. With a
+   *     source such as Kafka, the old and the new rows would otherwise each receive only some of
+   *     the records
    * @param abandonedSwitches the number of times that the old rows were frozen and then unfrozen
    *     again because the rebuild did not catch up
    */

@@ -313,9 +313,10 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The group has recorded a different {@link Incarnation} for this peer, because the peer has lost
-   * its disk or was started with another data directory. The peer neither votes nor becomes leader
-   * until it is started with its former data, or is removed from the group and added again.
+   * The peer's {@link Incarnation} (a random number that identifies its stored data) differs from
+   * the one that the group has recorded, because the peer has lost its disk or was started with
+   * another data directory. The peer neither votes nor becomes leader until it is started with its
+   * former data, or is removed from the group and added again.
    *
    * @param reporter the peer that has reported the mismatch
    */
@@ -512,8 +513,8 @@ public sealed interface RaftEvent {
   /**
    * The leader has rejected proposals (commands that it was asked to append to the log). For each
    * reason, the first rejection is published immediately. Further rejections within a second are
-   * only counted. Their number is published with the first rejection or heartbeat after that
-   * second, or when the leader steps down.
+   * only counted. After that second, the leader publishes their number at its next rejection or its
+   * next heartbeat. It also publishes the number when it steps down.
    *
    * @param count the number of rejected proposals since the last such event
    */

@@ -68,11 +68,18 @@ public interface RaftStatus {
   boolean incarnationMismatch();
 
   /**
-   * The index that the peer must have applied to count as caught up. The target starts at the first
-   * commit index that a leader announces after the peer starts. It is raised when the peer falls
-   * behind by more than 10 000 entries, or by any number of entries if its disk is full, and while
-   * the peer receives a snapshot from its leader. Until the peer knows that an entry of the current
-   * term is committed, the target is at least {@link #lastIndex}.
+   * The index that the peer must have applied to count as caught up. The target is not simply the
+   * leader's latest commit index, because in a busy group even a healthy follower is usually a few
+   * entries behind.
+   *
+   * <p>The target starts at the first commit index that a leader announces after the peer starts.
+   * It moves to a newly announced commit index only if the peer is far behind, which means more
+   * than 10,000 entries. If the peer's disk is full, any lag moves the target, because such a peer
+   * normally receives no further entries.
+   *
+   * <p>While the peer receives a snapshot from its leader, the target is at least the index of that
+   * snapshot. Until the peer knows that an entry of the current term is committed, it does not know
+   * the group's commit index (§8), so the target is at least {@link #lastIndex}.
    */
   LogIndex catchUpTarget();
 
@@ -83,8 +90,8 @@ public interface RaftStatus {
 
   /**
    * The reason why the peer could not form or join a group with the other peers that it was started
-   * with, and what to do about it. The result is empty if there is no such problem. The text
-   * continues a sentence that begins with the peer's name.
+   * with, and what to do about it. The result is empty if there is no such problem. The text is
+   * meant to follow the peer's name, so it starts with a verb, as in "belongs to group ...".
    */
   Optional<String> groupProblem();
 
@@ -112,7 +119,8 @@ public interface RaftStatus {
   /**
    * True if the peer belongs to the event store and its disk has less free space than {@code
    * pekko-raft.event-store.min-free-space}. Such a peer receives no log entries as long as a quorum
-   * of the group has enough free space.
+   * of the group has enough free space. Without such a quorum, the group accepts only writes that
+   * delete data, and the peer receives entries again.
    */
   boolean diskFull();
 
@@ -145,7 +153,7 @@ public interface RaftStatus {
   /**
    * The {@linkplain StateMachine#version() version} that this peer's own state machine declares. A
    * version takes effect when all members of the group support it. While the peer is recovering or
-   * joining, the result is 1.
+   * joining, the result is the placeholder 1.
    */
   int supportedMachineVersion();
 

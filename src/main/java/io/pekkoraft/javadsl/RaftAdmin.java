@@ -171,7 +171,7 @@ public final class RaftAdmin {
   }
 
   /**
-   * Transfers leadership to a voter that the leader chooses (thesis §3.10).
+   * Transfers leadership to a voter that the leader chooses (§3.10 of Ongaro's thesis on Raft).
    *
    * @return a future that completes with the id of the transfer target when that peer has won the
    *     election. If it fails with {@link RaftException.ChangeRefused}, leadership was not
@@ -328,8 +328,8 @@ public final class RaftAdmin {
 
   /**
    * Spawns another peer in this actor system, in addition to the peers that {@link RaftGroup#spawn}
-   * has spawned. A new peer is passive until {@link #changeMembership} adds it to the group. A peer
-   * that belonged to the group before recovers from its journal.
+   * has spawned. A new peer is passive until {@link #changeMembership} adds it to the group. If the
+   * peer has been a member of the group before, it recovers from its journal.
    *
    * @return a future that completes when the peer is running
    * @throws IllegalStateException if the {@link RaftGroup} that this object belongs to has spawned

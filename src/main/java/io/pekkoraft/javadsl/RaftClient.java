@@ -71,9 +71,9 @@ public final class RaftClient {
   private final Duration timeout;
 
   /**
-   * A newly started group is given extra time to elect its first leader, which is added to the
-   * timeout of each request. This field is the end of that period, in nanoseconds by the clock of
-   * {@link #registry}.
+   * The end of the period that a newly started group is given to elect its first leader, in
+   * nanoseconds by the clock of {@link #registry}. The remainder of this period is added to the
+   * timeout of each request.
    */
   private final long startDeadline;
 

@@ -85,7 +85,8 @@ public final class RaftGroup {
   private final Set<LeaderActor> leaderActors;
 
   /**
-   * Creates the handle to a group whose members the application manages itself.
+   * Creates the handle to a group whose members the application manages itself, as opposed to a
+   * group whose peers the library places on cluster nodes (see {@link #placed}).
    *
    * @param peers the known peers of the group, on all nodes
    * @param ownPeers the peers that {@code guardian}, their parent actor, has spawned in this actor
@@ -137,8 +138,8 @@ public final class RaftGroup {
    *     Names such as {@code events-0} are reserved for the library's own groups
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
-   * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
-   *     cannot be restored from a snapshot
+   * @throws IllegalArgumentException if a name or a setting is invalid, or a test shows that the
+   *     machine's empty state cannot be written to a snapshot and read back
    * @throws IllegalStateException if one of the peers is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal, in which the peers store their Raft state,
@@ -180,8 +181,8 @@ public final class RaftGroup {
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founding members or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or the machine's state cannot be restored
-   *     from a snapshot
+   *     directory belongs to another peer of the group, or a test shows that the machine's empty
+   *     state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal, in which the peer stores its Raft state,
@@ -217,8 +218,8 @@ public final class RaftGroup {
    * @param nodes the node address of each peer of the group, including {@code self}
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing
    *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or the machine's state cannot be restored
-   *     from a snapshot
+   *     directory belongs to another peer of the group, or a test shows that the machine's empty
+   *     state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal cannot be opened
@@ -625,7 +626,8 @@ public final class RaftGroup {
 
   /**
    * Stops all peers that this object has spawned, and all actors that it has registered with {@link
-   * #spawnWhileLeader}. If the group has other peers, a leader first tries to transfer leadership.
+   * #spawnWhileLeader}. If one of these peers is the leader, and the group has peers that are not
+   * being stopped, the leader first tries to transfer leadership.
    *
    * @return a future that completes when all these peers and actors have stopped. It fails with
    *     {@link RaftException.OutcomeUnknown} if the peers do not stop within {@code
@@ -656,8 +658,9 @@ public final class RaftGroup {
    *
    * @return a future that completes when the deletion is durable, even if there was no data. It
    *     fails with the same errors as {@link #stop}, or with {@link RaftException.ChangeRefused}.
-   *     The reason is {@code IN_PROGRESS} if other peers of the group or another deletion are
-   *     running in this actor system, and {@code FAILED} if the journal or the disk has failed
+   *     The reason of that exception is {@code IN_PROGRESS} if other peers of the group or another
+   *     deletion are running in this actor system, and {@code FAILED} if the journal or the disk
+   *     has failed
    * @throws IllegalArgumentException if this is a group of the event store (the library's
    *     replicated journal), such as {@code events-0}, or a group that {@code ClusterRaft} runs.
    *     Use {@code ClusterRaft.delete} to delete a group that {@code ClusterRaft} runs

@@ -49,8 +49,8 @@ final class Claimant {
    * @param clock the monotonic clock, in nanoseconds
    * @param callbacks the executor that completes the application's futures, whose callbacks may
    *     block
-   * @param losses the executor that completes {@link HeldLock#lost}. It provides a separate thread
-   *     for each callback that blocks
+   * @param losses the executor that completes {@link HeldLock#lost}. It adds threads as needed, so
+   *     that a callback that blocks does not delay the report of another lost lock
    * @param clientTimeout how long the command of a {@link Locks#tryAcquire} call may wait to be
    *     sent in the queue of the {@link CommandSender}
    */
@@ -353,9 +353,10 @@ final class Claimant {
   }
 
   /**
-   * Reports the lock as lost because the lock client is closing, and waits for the holder to
-   * release it. Only the holder can determine when its job has stopped. The lock therefore passes
-   * to the next waiter if the holder releases it before the client stops, and otherwise expires.
+   * Reports the lock as lost because the lock client has begun to close, and waits for the holder
+   * to release it. Only the holder can determine when the work that the lock protects has stopped.
+   * If the holder releases the lock before the client has finished closing, the lock passes to the
+   * next waiter. Otherwise it expires.
    */
   private Behavior<Message> awaitingEndOfJob(HeldLock lock) {
     timers.cancelAll();

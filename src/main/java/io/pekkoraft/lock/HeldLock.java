@@ -72,7 +72,8 @@ public final class HeldLock {
    * Returns a stage that completes with the reason when the lock is lost. The stage never completes
    * if the lock is released first. After a loss, the holder should stop its work. If the lock was
    * lost because no renewal was confirmed in time, and the holder's process was not paused, the
-   * holder has about a tenth of the lock's time to live before the lock is granted again.
+   * holder has a short time to do so before the lock is granted again: about a tenth of the lock's
+   * time to live.
    *
    * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. A callback may block, which
    * delays only the other callbacks of this lock.
@@ -86,8 +87,8 @@ public final class HeldLock {
    * now on.
    *
    * <p>A second call has no effect. A call after the lock was lost has no effect either, unless the
-   * lock was lost because the client is {@linkplain Locks#close closing} and the client has not
-   * stopped yet. In that case the call still passes the lock to the next waiter.
+   * lock was lost because its client (the {@link Locks} object) is {@linkplain Locks#close closing}
+   * and has not stopped yet. In that case the call still passes the lock to the next waiter.
    *
    * @return a stage that completes when the Raft group has confirmed the release, or immediately if
    *     the lock was lost and the call has no effect. It fails with a {@link

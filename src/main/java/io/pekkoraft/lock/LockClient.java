@@ -31,20 +31,20 @@ import org.jspecify.annotations.Nullable;
  * (one caller's request for a lock), and forwards to the claimants the notifications with which the
  * Raft group announces grants.
  *
- * <p>All waiting claims share one subscription to these notifications. The subscription starts
- * after a log index at which a claim was still waiting, so it includes the grant of that claim.
- * Another claim that was last seen waiting at a lower index may have been granted before the
- * subscription's start, so that claim asks the group for its status again. If the subscription
- * fails, all waiting claims ask again, and the first reply that shows a waiting claim starts a new
- * subscription.
+ * <p>All waiting claims share one subscription to these notifications. When the group replies that
+ * a claim has to wait, the claim reports the log index of that reply to this actor. The first
+ * report starts the subscription after its index, so the subscription includes the later grant of
+ * that claim. If another claim then reports a lower index, the subscription may have missed its
+ * grant, so that claim asks the group for its status again. If the subscription fails, all waiting
+ * claims ask again, and the next report starts a new subscription.
  */
 final class LockClient extends AbstractBehavior<LockClient.Message> {
   private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);
 
   /**
    * The subscription is canceled when no claim has reported for this long that it is waiting. A
-   * waiting claim reports this each time that the group confirms its periodic renewal, and the
-   * value exceeds the longest interval between two renewals.
+   * waiting claim renews itself periodically so that the group does not let it expire, and reports
+   * after each confirmed renewal. This value exceeds the longest interval between two renewals.
    */
   private static final Duration UNSUBSCRIBE_AFTER = Duration.ofMinutes(1);
 

@@ -32,10 +32,12 @@ import org.apache.pekko.Done;
  * backup and the restore, and whose holders are still working. The first command after a restore
  * therefore removes all claims, and starts a <em>waiting period</em> as long as the maximum time to
  * live, in which no lock is granted. A recovery from a lost quorum also counts as a restore (see
- * {@link CommandContext#restoredAt()}). A planned failover to a standby (a copy of the cluster that
- * is kept up to date from the continuous backup) does not, because it loses no command. After such
- * a failover, the claims and their timers continue, and so does an unfinished waiting period from
- * an earlier restore.
+ * {@link CommandContext#restoredAt()}).
+ *
+ * <p>A standby is a copy of the cluster that is kept up to date from the continuous backup. A
+ * planned failover to a standby loses no command, so it does not count as a restore. After such a
+ * failover, the claims and their timers continue, and so does an unfinished waiting period from an
+ * earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The maximum number of claims that may wait behind the first claim of a lock. */
@@ -121,8 +123,13 @@ final class LockMachine extends StateMachine<LockTable> {
 
   /**
    * Builds the effect of one command. If the command is the first after a restore, the effect also
-   * removes all earlier claims, and starts the waiting period in which no lock is granted. There is
-   * no waiting period if the lock table has never been used (see {@link LockTable#afterRestore}).
+   * removes all earlier claims, and starts the waiting period in which no lock is granted.
+   *
+   * <p>There is no waiting period if no command has ever been applied to the stored table. The
+   * reason is that {@link CommandContext#restoredAt()} also reports a restore for a newly created
+   * Raft group, so every new group would otherwise have to wait before its first grant. A group
+   * that is restored from a backup taken before its first command looks like a new group, and does
+   * not wait either.
    */
   private final class Change {
     private final long index;

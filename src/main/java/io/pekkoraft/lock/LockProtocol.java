@@ -44,11 +44,12 @@ final class LockProtocol {
   record Expire(String lock, String claim) implements Command<Done>, CborSerializable {}
 
   /**
-   * Allows locks to be granted again after the waiting period that follows a restore from a backup.
-   * Only a timer sends this command.
+   * Ends the waiting period that follows a restore from a backup. No lock is granted during that
+   * period, because a holder that the backup does not know may still be working. Only a timer sends
+   * this command.
    *
-   * @param restoredAt the log index of the restore. The command has no effect if there has been a
-   *     later restore
+   * @param restoredAt the log index at which the Raft group was restored. The command has no effect
+   *     if there has been a later restore
    */
   record Reopen(long restoredAt) implements Command<Done>, CborSerializable {}
 

@@ -26,10 +26,10 @@ record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open
    * Returns the table that replaces this table after a restore at the given log index. The new
    * table is empty, and grants no lock until it is {@linkplain #reopened reopened}.
    *
-   * <p>If this table has never been used, the new table grants locks immediately. This special case
-   * is needed because {@code CommandContext.restoredAt()} also reports a restore for a newly
-   * created Raft group, in case that group replaces a former group of the same name. Every new
-   * group would otherwise have to wait before its first grant.
+   * <p>If this table has never been used, the new table grants locks immediately. Without this
+   * special case, every new Raft group would have to wait before its first grant. The reason is
+   * that {@code CommandContext.restoredAt()} reports the creation of any group as a restore,
+   * because the group might replace a former group of the same name.
    */
   LockTable afterRestore(long index) {
     return new LockTable(EMPTY.locks, index, restoredAt == UNUSED);

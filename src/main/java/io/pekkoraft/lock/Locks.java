@@ -194,9 +194,12 @@ public final class Locks {
 
   /**
    * Returns a copy of this client that acquires locks with a different time to live. The time to
-   * live determines how long a crashed holder blocks its lock. With the default value of {@code
-   * pekko-raft.reads.max-clock-drift}, a holder keeps its lock through an election, a pause or a
-   * network partition that lasts up to 60% of the time to live.
+   * live determines how long a crashed holder blocks its lock.
+   *
+   * <p>With the default value of {@code pekko-raft.reads.max-clock-drift}, a holder renews its lock
+   * after about 20% of the time to live, and gives it up after about 80% if no renewal is
+   * confirmed. The holder therefore keeps its lock through an election, a pause or a network
+   * partition that lasts up to 60% of the time to live.
    *
    * @param timeToLive the time to live, from 3 seconds to 2 minutes
    * @throws IllegalArgumentException if {@code timeToLive} is outside that range
@@ -219,16 +222,17 @@ public final class Locks {
    *   <li>If you cancel the returned future or let it time out, a job that has not started never
    *       starts. A running job keeps the lock until it has finished.
    *   <li>If the job's own future fails because of a {@code TimeoutException} or a {@code
-   *       CancellationException}, the lock is reported as {@linkplain Reason#ABANDONED lost}, and
-   *       expires after its time to live.
+   *       CancellationException}, the work may still be running. The lock is then reported as
+   *       {@linkplain Reason#ABANDONED lost}, and expires after its time to live, which gives the
+   *       work time to stop.
    * </ul>
    *
    * @param job a function that starts the work, and returns a future that completes when the work
    *     has stopped
-   * @return a future that completes with the outcome of the job after the lock has been released,
-   *     even if the lock was lost while the job ran. If the lock is not acquired, the future fails
-   *     as described for {@link #acquire(String)}. If the lock is lost before the job starts, the
-   *     future fails with a {@link LockException}
+   * @return a future that completes with the outcome of the job after the lock has been released or
+   *     left to expire, even if the lock was lost while the job ran. If the lock is not acquired,
+   *     the future fails as described for {@link #acquire(String)}. If the lock is lost before the
+   *     job starts, the future fails with a {@link LockException}
    */
   public <T> CompletableFuture<T> withLock(
       String name, Function<HeldLock, ? extends CompletionStage<T>> job) {

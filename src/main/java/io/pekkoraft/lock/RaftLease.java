@@ -153,8 +153,10 @@ public final class RaftLease extends Lease {
   }
 
   /**
-   * Releases the lease. A lease that has already been lost is left to expire instead, because its
-   * owner may still be stopping.
+   * Releases the lease. If this node already considers the lease lost, for example because a
+   * renewal was not confirmed in time, this method sends no release, and the lock expires at the
+   * end of its time to live. The shard that held the lease may still be stopping, and a release
+   * would let another node start the shard sooner.
    */
   @Override
   public synchronized CompletionStage<Boolean> release() {

@@ -25,10 +25,11 @@ record TimeToLive(Duration duration, double maxClockDrift) {
   static final Duration DEFAULT = Duration.ofSeconds(15);
 
   /**
-   * The minimum time to live. With this value and a clock drift of 5%, a holder has 1.8 s from
-   * sending a renewal until it must give up the lock. If the group's leader fails, that time must
-   * cover both an election and the one second for which a client waits for a reply before it sends
-   * the renewal to another peer.
+   * The minimum time to live. With this value and a clock drift of 5%, a holder may rely on its
+   * lock for 2.4 s after it sent a confirmed request, and sends the next renewal after 0.6 s. That
+   * leaves 1.8 s for the renewal to be confirmed. If the group's leader fails, that time must cover
+   * both an election and the one second for which a client waits for a reply before it sends the
+   * renewal to another peer.
    */
   static final Duration MIN = Duration.ofSeconds(3);
 

@@ -126,8 +126,9 @@ public sealed interface ClientMessage extends RaftMessage {
    * it waits up to one second for new notifications before it replies.
    *
    * @param groupId the group to whose log {@code after} refers
-   * @param leader the peer that the subscriber believes to be the leader. A follower of a different
-   *     leader replies immediately, so that the subscriber learns of that leader
+   * @param leader the peer that the subscriber believes to be the leader. If the receiving peer
+   *     follows a different leader, it replies immediately, so that the subscriber learns of that
+   *     leader
    * @param replyTo receives a page of serialized notifications, whose type is internal
    */
   @InternalApi
@@ -163,13 +164,16 @@ public sealed interface ClientMessage extends RaftMessage {
    * Replicates a command that takes effect at most once, no matter how often it is sent with the
    * same serial number.
    *
+   * <p>A session's commands are applied in the order of their sequence numbers. A number may be
+   * skipped only if it is below {@link SerialNumber#lowestUnanswered}, the lowest number for which
+   * the client may still need a reply.
+   *
    * <p>The reply {@link RaftException.SessionExpired} means that this attempt had no effect,
    * although an earlier attempt may have taken effect.
    *
    * <p>In addition to its usual meaning, {@link RaftException.Overloaded} may mean that the session
    * has too many unanswered commands, or that this command arrived before the preceding command of
-   * the session. A session's commands are applied in the order of their sequence numbers, and only
-   * numbers below {@code lowestUnanswered} may be skipped.
+   * the session.
    *
    * @param number the serial number. Its session and sequence number are the same in each attempt
    *     to send the command, but its {@code lowestUnanswered} may change

@@ -14,7 +14,8 @@ final class AcknowledgedWrites {
   /**
    * The slowest rate of a peer's clock that this class allows for, relative to the simulation's
    * virtual time. A peer with a slow clock underestimates the age of its state, so the staleness
-   * that a read tolerates is divided by this rate.
+   * that a read tolerates is divided by this rate. If a test slows a clock down further, a correct
+   * stale read may fail the check.
    */
   private static final double MIN_CLOCK_RATE = 0.9;
 

@@ -81,8 +81,8 @@ public final class Cluster {
     var settings = PeerSettings.create(InternalLimits.allowedIn(config));
     // The oracles (the checkers that observe the run) limit the number of no-op entries in a log. A
     // leader appends one for each state check, which is a periodic comparison of the peers' states.
-    // Allow more no-ops than that, because several peers may act as leaders at once and clocks may
-    // run fast.
+    // Allow more than one no-op per check interval, because several peers may act as leaders at
+    // once and clocks may run fast.
     var checkNanos = settings.limits().stateCheckInterval().toNanos();
     oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks, during a simulated run, that elections and commits are backed by a quorum and that
- * membership changes follow the rules of §6. It is one of the {@link Oracles}, the checkers that
- * observe a run and fail it when a rule is violated.
+ * membership changes follow the rules of §6 of the Raft paper. It is one of the {@link Oracles},
+ * the checkers that observe a run and fail it when a rule is violated.
  *
  * <p>The fault injectors also ask this class whether the group can lose another disk, so that they
  * do not unintentionally destroy more data than Raft can tolerate.

@@ -23,8 +23,9 @@ public final class Coverage {
     /** A peer has changed its role, for example from follower to candidate. */
     TRANSITION,
     /**
-     * A peer has taken, sent or installed a snapshot, or has sent entries that its snapshot already
-     * includes.
+     * A peer has taken, sent or installed a snapshot. This kind also counts the cases in which a
+     * leader sends old entries from its journal, although a snapshot has already replaced them in
+     * its log.
      */
     SNAPSHOT,
     /**

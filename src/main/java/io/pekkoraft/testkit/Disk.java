@@ -159,8 +159,8 @@ public final class Disk {
   /**
    * Creates an empty disk.
    *
-   * @param oracles the checkers to which the disk reports its synced writes, or empty for a disk
-   *     that holds the journals of several groups
+   * @param oracles the checkers to which the disk reports its synced writes. They check a single
+   *     Raft group, so pass empty for a disk that holds the journals of several groups
    */
   Disk(World world, PeerId peer, Optional<Oracles> oracles) {
     this.peer = peer;
@@ -210,9 +210,9 @@ public final class Disk {
   }
 
   /**
-   * Decides at random whether an operation of the {@link Store} fails. A simulated run normally
-   * fails if a peer stops by itself. This method therefore records the failure, which permits the
-   * peer on {@code node} to stop (see {@link #hasFailedWriteBy}).
+   * Decides at random whether an operation of the {@link Store} fails. A peer that stops by itself
+   * normally counts as a bug in a simulated run. A storage failure is a valid reason to stop, so
+   * this method records that the peer on {@code node} has had one (see {@link #hasFailedWriteBy}).
    *
    * @param certainly true to make the operation fail regardless of the failure probability
    */
@@ -389,12 +389,15 @@ public final class Disk {
   }
 
   /**
-   * Returns true if the event is a {@code Completeness} event that was created before the journal's
-   * most recently detected loss of writes (see {@link #loseEnd}). Such an event records whether the
-   * journal contains everything that the peer has acknowledged. The peer writes the last such event
-   * again after each log compaction, so it may repeat an event from before the loss. The {@link
-   * Oracles}, which check the run, must not see that outdated copy, because they would conclude
-   * that a leader has already restored the lost entries.
+   * Returns true if the event is an outdated {@code Completeness} event. Such an event records
+   * whether the journal contains everything that the peer has acknowledged. It is outdated if it
+   * was created before the last call of {@link #detectLoss}, with which a test makes the journal
+   * notice that it has lost writes.
+   *
+   * <p>The peer writes its last {@code Completeness} event again after each log compaction. After a
+   * loss, it may therefore repeat an outdated event that says that the journal is complete. The
+   * {@link Oracles}, which check the run, must not see that copy, because they would conclude that
+   * the peer has received the lost entries from a leader again.
    */
   private boolean isFromBeforeLoss(Object event) {
     return event instanceof PeerEvent.Completeness recorded
@@ -474,9 +477,10 @@ public final class Disk {
   }
 
   /**
-   * Reverts the journal to an earlier state: drops up to {@code writes} synced writes from its end,
-   * and restores the older events that the peer has deleted during log compaction. The writes with
-   * which the peer was created and joined its group are never dropped.
+   * Reverts the journal to an earlier state by dropping up to {@code writes} synced writes from its
+   * end. The older events that the peer has deleted during log compaction are restored, because the
+   * dropped writes may include that compaction. The writes with which the peer was created and
+   * joined its group are never dropped.
    */
   void loseEnd(int writes) {
     for (var i = 0;

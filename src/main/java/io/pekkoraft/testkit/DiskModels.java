@@ -65,8 +65,8 @@ final class DiskModels {
   }
 
   /**
-   * Returns true if the peer has lost the end of its log or its snapshot, and has not been repaired
-   * yet.
+   * Returns true if the peer has lost its snapshot or the end of its journal, and has not been
+   * repaired yet.
    */
   boolean isDamaged(PeerId peer) {
     return of(peer).isDamaged(snapshots.get(peer));

@@ -44,14 +44,16 @@ import org.apache.pekko.serialization.SerializationExtension;
  * Evolution.of(new Counter()).replay(Path.of("src/test/evolution/1.0"));
  * }</pre>
  *
- * <p>{@link #record} writes two files for each sample. The first contains the command in the format
- * of the log. The second contains the state after that command in the format of a snapshot. If the
- * command starts or cancels timers or publishes values, a third file lists them.
+ * {@link #record} writes two files for each sample. The first contains the command in the format of
+ * the log. The second contains the state after that command in the format of a snapshot. If the
+ * command starts or cancels timers, or publishes values to subscribers ({@code thenPublish}), a
+ * third file lists these effects.
  *
  * <p>A state machine's {@linkplain StateMachine#version() version} numbers the revisions of its
- * command handling. The samples are recorded with the version of the release that records them, and
- * are always replayed with that same version. A new release may therefore change the behavior of a
- * command only for a higher {@link CommandContext#version()}.
+ * command handling. The command handler reads the version to apply from {@link
+ * CommandContext#version()}. Samples are always replayed with the version with which they were
+ * recorded. A release that changes the behavior of a command must therefore raise the version, and
+ * keep the old behavior for the earlier versions.
  *
  * @param <State> the type of the state machine's state
  */

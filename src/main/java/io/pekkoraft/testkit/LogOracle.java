@@ -50,7 +50,8 @@ final class LogOracle {
    *
    * @param term the term of the entry
    * @param committedInTerm the newest term that had a leader when this oracle first saw that the
-   *     entry is committed
+   *     entry is committed. The entry was committed in this term or earlier, so the leaders of all
+   *     later terms must have it
    */
   private record Committed(Term term, Term committedInTerm) {}
 
@@ -82,8 +83,8 @@ final class LogOracle {
   /**
    * Returns the number of entries that leaders have appended on behalf of the state machine. These
    * entries fire its timers, record the elapsed time for the timers, or switch the group to a newer
-   * version of the state machine's rules. {@link Oracles} fails a run if a log has more entries
-   * than the known causes can explain, and counts these entries as explained.
+   * version of the state machine. {@link Oracles} fails a run if a log has more entries than the
+   * known causes can explain, and counts these entries as explained.
    */
   long entriesForMachine() {
     return entriesForMachine.size();

@@ -77,8 +77,9 @@ final class LogOrderCheck {
   void requireLinearizable(History history) {
     var all = history.operations();
     // Match the operations in the order in which they returned. Several operations may have
-    // proposed equal commands, and each step can match only one of them. The operation that
-    // returned first cannot match a step after its return, so it must be matched first.
+    // proposed equal commands, and each step can match only one of them. An operation can match
+    // only a step from before its return. The operation that returned first therefore chooses
+    // first, so that an operation that could use a later step does not take its only match.
     var byReturn = all.stream().sorted(Comparator.comparingLong(Operation::returned)).toList();
     byReturn.stream().filter(operation -> !operation.isRead()).forEach(this::placeCommand);
     for (var steps : unexplained.values()) {

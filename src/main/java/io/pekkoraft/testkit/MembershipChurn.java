@@ -26,9 +26,10 @@ import org.apache.pekko.pattern.StatusReply;
  * A fault injector that {@link Chaos} uses to subject a simulated group to random membership
  * changes, new peers, lost disks, and messages of another group.
  *
- * <p>A disk is normally lost only if the group keeps a quorum of undamaged peers. The exception is
- * the rare event {@code LOST_QUORUM}, which destroys the quorum on purpose. After that event,
- * further calls of {@link #inject()} do nothing.
+ * <p>A disk is normally lost only if the group keeps a quorum of undamaged peers, that is, peers
+ * that still have their disk, their whole log and their snapshot. The exception is the rare event
+ * {@code LOST_QUORUM}, which destroys the quorum on purpose. After that event, further calls of
+ * {@link #inject()} do nothing.
  */
 final class MembershipChurn {
   private static final int MAX_NEW_PEERS = 3;

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * Checks the results of simulated reads that need not be linearizable, but must not be older than a
  * known log index. For example, a read with session consistency must reflect at least the client's
- * own earlier reads and writes (thesis §6.4).
+ * own earlier reads and writes (Ongaro's thesis §6.4).
  *
  * <p>The caller tracks that index. This class verifies that the state at that index, or a later
  * state in the {@link ReplayedLog}, produces the result of the read.

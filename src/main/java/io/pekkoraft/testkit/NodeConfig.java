@@ -43,9 +43,10 @@ public final class NodeConfig {
   }
 
   /**
-   * Extracts from the application's configuration its serializers and the settings that the
-   * serializers may read. Simulated nodes ignore the application's other Pekko and Pekko Raft
-   * settings.
+   * Extracts from the application's configuration its serializers, the settings of the library's
+   * query plugin, and the sections in which a serializer might have its settings: {@code
+   * pekko.serialization} and the application's own sections. Simulated nodes ignore the
+   * application's other Pekko and Pekko Raft settings.
    */
   static Config serialization(Config application) {
     var serializers =

@@ -41,8 +41,9 @@ import org.apache.pekko.serialization.Serialization;
  * results, queries and published values can be serialized.
  *
  * <p>The state of the wrapper consists of the application's state and the commands that led to it.
- * A snapshot contains the application's state, but only the log index of the last command. When the
- * snapshot is read, {@link AppliedOracle} provides the commands up to that index.
+ * A snapshot contains the application's state and the log index of the last command, but not the
+ * commands themselves. When the snapshot is read, {@link AppliedOracle} provides the commands up to
+ * that index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>>
     implements OnDiskStateMachine {

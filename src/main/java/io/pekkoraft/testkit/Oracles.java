@@ -411,8 +411,8 @@ final class Oracles {
 
   /**
    * Reports that a timer's command or a published value in the effect of {@code command} cannot be
-   * serialized. A real group would lose a notification or stop applying its log, so the run fails
-   * unless {@link #tolerateUnserializableEffects} was called.
+   * serialized. A real group would lose the published value or stop applying its log, so the run
+   * fails unless {@link #tolerateUnserializableEffects} was called.
    *
    * @param problem a clause that names the cause, which follows the word "because" in the error
    *     message

@@ -268,8 +268,8 @@ final class PeerProcesses {
   /**
    * Marks each process that has had a failed disk write, so that the process is restarted if its
    * peer actor stops later. A peer stops itself after a failed write, but a paused or busy process
-   * may notice the failure long after the disk has recovered. The process would then stay down
-   * although all faults have been cleared.
+   * may notice the failure long after the disk has recovered. Without the mark, that process would
+   * stay down although all faults have been cleared.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()

@@ -107,9 +107,9 @@ final class PersistentState {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
-      // Remove the configurations that lie after the snapshot's own configuration and at or before
-      // the snapshot's index. They can only come from uncommitted entries of this peer, which a
-      // snapshot from the leader has replaced.
+      // The snapshot contains the configuration that is in effect at the snapshot's index. Remove
+      // the configurations with later versions up to that index. They can only come from
+      // uncommitted entries of this peer, which a snapshot from the leader has replaced.
       configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }

@@ -40,9 +40,8 @@ final class ReplayedLog {
   /**
    * A command that took effect, together with its result.
    *
-   * @param after the moment at which the first peer applied the command, relative to the clients'
-   *     requests. The clients' {@code History} numbers all calls and returns consecutively, and
-   *     this value is the last number that it had assigned at that moment
+   * @param after the number of the last call or return of a client before the first peer applied
+   *     the command. The clients' {@code History} numbers all calls and returns consecutively
    */
   record Step(AppliedCommand applied, Object result, long after) {
     long index() {
@@ -61,10 +60,11 @@ final class ReplayedLog {
   }
 
   /**
-   * Registers a release of the state machine that a test has deployed. If the release has a higher
-   * version than all releases registered before, it answers all queries from now on, and its
-   * command handler replaces any handler with the same oldest version. Otherwise its handler is
-   * added only if no handler has that oldest version.
+   * Registers a release of the state machine that a test has deployed. If the release's range of
+   * versions ends higher than the ranges of all earlier releases, the release answers all queries
+   * from now on. Its command handler then replaces that of any release whose range starts at the
+   * same version. Otherwise, its handler is added only if no registered range starts at that
+   * version.
    */
   void deployed(StateMachine<?> machine) {
     if (machine.version() > version) {

@@ -119,9 +119,12 @@ public final class Simulation {
   /**
    * Adds a check at the end of the run that the history of the clients' requests is linearizable,
    * with the state machine as the specification. The history does not include reads with session
-   * consistency. The check calls the command handler with the context that each command had in the
-   * log, and includes the commands that timers have fired. Commands and results are compared with
-   * {@code equals}.
+   * consistency.
+   *
+   * <p>The check replays the applied commands in log order, including the commands that the state
+   * machine's own timers have fired. The command handler receives the same {@link
+   * io.pekkoraft.CommandContext} (log index, timestamp and so on) as it did on the peers. Commands
+   * and results are compared with {@code equals}.
    */
   public Simulation linearizable() {
     return linearizable(Object.class, request -> "all");

@@ -2,9 +2,12 @@ package io.pekkoraft.testkit;
 
 /**
  * The error that fails a simulated run when the same commands have led to different states, or when
- * the state read from a snapshot differs from the state that was written. The usual cause is a
- * state machine that is not deterministic, so {@link Simulation} reports this error even if a
- * second run with the same seed behaves differently.
+ * the state read from a snapshot differs from the state that was written.
+ *
+ * <p>{@link Simulation} repeats a failed run with the same seed. If the two runs differ, it
+ * normally reports only that the test is not deterministic. A {@code StateDivergence} is reported
+ * even then, because its usual cause, a state machine that is not deterministic, also makes the
+ * runs differ.
  */
 final class StateDivergence extends AssertionError {
   StateDivergence(String message) {

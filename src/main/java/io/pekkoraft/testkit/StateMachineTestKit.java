@@ -124,7 +124,8 @@ public final class StateMachineTestKit<State> {
    * @throws CommandFailed if the handler fails or its effect is rejected. In that case the command
    *     has changed nothing
    * @throws AssertionError if the command, a value in its effect or the new state does not survive
-   *     serialization, or if the command would make a peer stop applying its log
+   *     serialization, or if the command would make a peer stop applying its log, for example
+   *     because the handler fails with an I/O error
    */
   // A handler replies with the result type that the command declares.
   @SuppressWarnings("unchecked")

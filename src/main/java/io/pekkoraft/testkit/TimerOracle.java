@@ -46,8 +46,8 @@ final class TimerOracle {
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
     /**
-     * Returns true if the timer is due within {@code limit}. For a timer with a delay, the whole
-     * delay is compared with the limit.
+     * Returns true if the timer is due within {@code limit}. For a timer with a delay, the limit is
+     * compared with the whole delay, even if a part of the delay has already passed.
      *
      * @param now the current wall-clock time, which is used only for a timer that is set to an
      *     instant

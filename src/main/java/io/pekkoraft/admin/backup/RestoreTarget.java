@@ -69,7 +69,8 @@ public final class RestoreTarget {
   /**
    * Sets whether the event store will run on Pekko Cluster (true), or with one replica in a single
    * actor system (false). A target with several directories is a cluster by default, and the
-   * restore of an event store rejects the value false for such a target.
+   * restore rejects the value false for such a target. The value is ignored if the backup contains
+   * only Raft groups that the application spawns itself.
    */
   public RestoreTarget withCluster(boolean isCluster) {
     return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);
@@ -77,8 +78,9 @@ public final class RestoreTarget {
 
   /**
    * Sets the peers (members) of the plain groups, which are the Raft groups that the application
-   * spawns itself. Pass one id for each directory, in the same order, or any number of ids if there
-   * is a single directory. The default is each group's voters in the backup, sorted by id.
+   * spawns itself. Pass one id for each directory, in the same order. If there is only one
+   * directory, you may pass several ids, and all these peers are restored into that directory. The
+   * default is each group's voters in the backup, sorted by id.
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
     return new RestoreTarget(directories, replicas, cluster, ids, groups, zones);

@@ -77,13 +77,14 @@ public class Health implements Extension {
    *   <li>Each {@linkplain #require condition} is met.
    * </ul>
    *
-   * <p>If only some of the event store's Raft groups have no quorum, and this node reaches a
-   * majority of the nodes that store their replicas, the node stays ready, because no other node
-   * could serve those groups either.
+   * The event store consists of several Raft groups, and one group without a quorum should not make
+   * all nodes unready. A node therefore stays ready if it reaches a quorum of at least one of these
+   * groups, and also a majority of all nodes that hold replicas of the event store.
    *
-   * <p>A node with a new, empty data directory may replace a node whose replicas were lost. A
-   * rolling restart stops the next node as soon as this node is ready, which could cost a group its
-   * quorum. Such a node therefore becomes ready only when another node could safely be stopped.
+   * <p>A node with a new, empty data directory may replace a node whose replicas were lost. Some
+   * groups then lack a replica, and stopping another node could cost them their quorum. A rolling
+   * restart stops the next node as soon as the new node is ready, so the new node becomes ready
+   * only when another node could safely be stopped.
    */
   public CompletionStage<HealthReport> ready() {
     return run(Check.READY);
@@ -99,18 +100,19 @@ public class Health implements Extension {
 
   /**
    * Runs the liveness check, which determines whether the node should keep running. The check
-   * passes if each peer on this node responds within the timeout, whatever its state. Peers that
-   * have failed are ignored.
+   * passes if each peer on this node responds within the timeout, even if the peer reports
+   * problems. A peer that has stopped with an error does not fail this check, but fails the startup
+   * and readiness checks.
    */
   public CompletionStage<HealthReport> alive() {
     return peers().thenApply(peers -> report(Check.ALIVE, peers, List.of()));
   }
 
   /**
-   * Asks the peers on this node for their problems. The result omits the groups of {@code
-   * ClusterRaft} that are still being bootstrapped, or whose state machine is initialized on too
-   * few nodes for a quorum. Such a group waits on all nodes at once, so including it would make all
-   * nodes fail the check.
+   * Asks the peers on this node for their problems. The result omits a group of {@code ClusterRaft}
+   * while the group is being bootstrapped, or while the application has registered the group's
+   * state machine on too few nodes for a quorum. Such a group waits on all nodes at once, so
+   * including it would make all nodes fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)

@@ -40,8 +40,9 @@ public final class HealthReport {
   }
 
   /**
-   * Returns the problems that made the check fail. If a peer has the same problem in several
-   * groups, the problem is listed once.
+   * Returns the problems that made the check fail. One fault, such as a full disk, can cause the
+   * same problem in several Raft groups on this node. Such a problem is listed once, and names all
+   * affected groups.
    */
   public List<Problem> problems() {
     return problems;

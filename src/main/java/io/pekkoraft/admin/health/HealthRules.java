@@ -26,8 +26,9 @@ final class HealthRules {
    * Returns the problem with which a peer keeps its node from being ready, or empty if there is no
    * such problem. Only the peer's first problem that fails the readiness check counts, because
    * later problems may be its effects. For example, a peer that has lost data may also have no
-   * leader. Reporting the missing leader would fail the startup check and make Kubernetes restart
-   * the node, which would not help that peer.
+   * leader. Lost data fails only the readiness check, but a missing leader also fails the startup
+   * check. Reporting the missing leader would therefore make Kubernetes restart the node, which
+   * would not help that peer.
    *
    * @param reachesQuorum tests whether the node can reach a quorum of the peer's group. If it
    *     cannot, a missing leader is reported as {@code QUORUM_UNREACHABLE}

@@ -57,19 +57,21 @@ public final class ClusterRaft implements Extension {
    * replica and only sends requests.
    *
    * <p>The group is bootstrapped when the number of storing nodes that have made this call reaches
-   * the cluster's number of replicas per group. It serves requests a few seconds later. Requests
-   * wait for the group until at most 30 seconds after this call. After that, they fail with {@link
-   * io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting for.
+   * the cluster's number of replicas per group. It serves requests a few seconds later. During the
+   * first 30 seconds after this call, requests wait for the group. If the group is still not ready
+   * after that, they fail with {@link io.pekkoraft.RaftException.NotLeader}, whose message explains
+   * what the group is waiting for.
    *
-   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names such
-   *     as {@code events-0}, and names that begin with {@code raft-}, are reserved
+   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names that
+   *     consist of {@code events-} and a number, and names that begin with {@code raft-}, are
+   *     reserved
    * @param machine creates the state machine for a replica
    * @return the group. Because the library manages the group's members, the returned object rejects
    *     requests to change the membership or to start or stop peers, and {@link RaftGroup#stop}
    *     does nothing
    * @throws IllegalArgumentException if the name is invalid or belongs to a group that the
-   *     application has spawned itself, or if the state machine's state cannot be restored from a
-   *     snapshot
+   *     application has spawned itself, or if a trial snapshot of the state machine's empty state
+   *     cannot be written and read back
    * @throws IllegalStateException if this node has already initialized the name, or if its
    *     configuration includes none of {@code pekko-raft-cluster}, {@code pekko-raft} and {@code
    *     pekko-raft-persistence}

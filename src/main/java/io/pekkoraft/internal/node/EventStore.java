@@ -144,8 +144,8 @@ public final class EventStore {
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 3. Start the services that a starting peer needs: the copying of a replica from another node,
-    // and the DurableWriteGate. That gate makes this node reject writes while the cluster is
-    // closed, which means that another cluster is to take over or has taken over.
+    // and the DurableWriteGate. That gate makes this node reject writes while the cluster is closed
+    // for writes. A cluster is closed so that another cluster can replace it.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
@@ -164,11 +164,14 @@ public final class EventStore {
   }
 
   /**
-   * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. The clock
-   * derives the offsets of writes (their positions in the order of all writes to the event store)
-   * from the time. If the highest known offset is far ahead of the time, the clock adds about that
-   * distance to the time, as a <em>bias</em>. On an idle node, the distance and the bias would
-   * shrink as time passes. The periodic call prevents this by advancing the highest known offset.
+   * Calls {@link HybridClock#keepBias} once a second until the actor system terminates.
+   *
+   * <p>The clock derives the offsets of writes (their positions in the order of all writes to the
+   * event store) from the time. After the cluster has run with clocks that were ahead, the highest
+   * known offset is far ahead of the time. The clock then adds about that distance to the time, as
+   * a <em>bias</em>, so that offsets still advance with the time. All nodes must use the same bias.
+   * On idle nodes, the distance and the bias would shrink, at different moments on different nodes.
+   * The periodic call prevents this by advancing the highest known offset.
    */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(

@@ -59,7 +59,7 @@ public final class Node implements Extension {
     var environment = NodeEnvironment.of(system);
     var config = system.settings().config();
 
-    // 1. Run the checks that do not need an open file.
+    // 1. Run the checks that can be made before the write-ahead log and the databases are opened.
     var raft = PeerSettings.create(DataDirectory.settingsOf(system));
     var replicas = StoreSettings.of(system).replicas();
     Optional<EventStore.Settings> storeSettings;

@@ -58,11 +58,13 @@ public final class NodeExtension extends ExtensionId<Extension> {
 
   /**
    * Returns true if the actor system needs a node. A test that uses Pekko's in-memory persistence
-   * plugins needs no node, because these plugins replace the replicated journal (this library's
-   * Pekko Persistence plugin). They do not replace the application's own Raft state machines,
-   * however. A node that is configured without the replicated journal runs only such state
-   * machines. It therefore starts even in such a test, provided that it is configured to use a
-   * temporary data directory.
+   * plugins normally needs no node, because these plugins replace the replicated journal (this
+   * library's Pekko Persistence plugin).
+   *
+   * <p>The exception is a node that is configured without the replicated journal. Such a node runs
+   * only the application's own Raft state machines, which the in-memory plugins do not replace. It
+   * therefore starts even in such a test, provided that it is configured to use a temporary data
+   * directory.
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -38,7 +38,8 @@ public record DeletionHolds(List<Hold> holds, long knownTo, long expiredTo) {
   /**
    * States that a projection still needs the entries of {@code feed} whose offsets are above {@code
    * processedTo}. A feed is the ordered sequence of entries that one query reads, such as the
-   * events with one tag.
+   * events with one tag. An entry is usually an event, but can also be, for example, the latest
+   * change of a durable state.
    */
   public record Hold(String projection, Feed feed, long processedTo) {}
 

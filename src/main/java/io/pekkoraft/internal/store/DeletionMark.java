@@ -6,13 +6,16 @@ package io.pekkoraft.internal.store;
  * all its events. An offset is the position of a write in the order of all writes to the event
  * store.
  *
+ * <p>The operator commands {@code delete-entity} and {@code erase} delete a whole entity in such a
+ * way that projections which start later do not need its events (see {@link
+ * EventRequest.DeleteEntity#isRemoval}). The mark for such events also has the offset of the
+ * deletion. A projection that started after that offset normally ignores the mark.
+ *
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
  *     queries for one tag or one entity type
  * @param offset the highest offset among the events for which this mark stands
- * @param removedAt if the events were deleted by an {@link EventRequest.DeleteEntity} with {@code
- *     isRemoval}, the offset of that deletion, and otherwise 0. Such a deletion, as made by the
- *     operator commands {@code delete-entity} and {@code erase}, tells projections that start later
- *     to ignore the entity
+ * @param removedAt the offset of such a deletion of the whole entity, or 0 if the events were
+ *     deleted in another way
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
   /**

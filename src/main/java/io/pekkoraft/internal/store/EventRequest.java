@@ -46,8 +46,8 @@ public sealed interface EventRequest<R> {
   int slice();
 
   /**
-   * Returns the workload class of this request, which determines the queues and threads that the
-   * request uses.
+   * Returns the category of work to which this request belongs, such as writes or queries. Each
+   * category has its own queues and threads.
    */
   Workload workload();
 
@@ -125,8 +125,9 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * A request that reads one entity. The request never writes, so the entity's next request does
-   * not have to wait for the reply.
+   * A request that reads one entity. The writer normally processes the requests of an entity one at
+   * a time. Because this request never writes, the next request can start as soon as the data has
+   * been read, even if the reply has not been sent yet.
    */
   sealed interface EntityRead<R> extends EntityRequest<R> {
     @Override
@@ -214,9 +215,10 @@ public sealed interface EventRequest<R> {
     /**
      * Returns the offsets that this write stores for projection instances (the parts of a
      * projection, each with its own {@code ProjectionId} and offset). After the write, the writer
-     * reevaluates only the {@link WaitingRead}s that wait for these offsets. The result must be
-     * empty if the write may change anything else on which a waiting read depends. The writer then
-     * reevaluates all waiting reads of the projection.
+     * reevaluates only the {@link WaitingRead}s that wait for these offsets.
+     *
+     * <p>The result must be {@code Optional.empty()} if the write may change anything else on which
+     * a waiting read depends. The writer then reevaluates all waiting reads of the projection.
      */
     default Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.empty();
@@ -308,9 +310,9 @@ public sealed interface EventRequest<R> {
 
   /**
    * Appends events to an entity atomically: either all events are stored, or no event is. The
-   * request can be retried, because it also succeeds if the same events, with the same {@link
-   * EventRecord#writer}, are already stored. {@link SizeLimit#EVENTS} limits the size of the
-   * request.
+   * request can be retried, because it also succeeds if the same events, with the same {@linkplain
+   * EventRecord#writer Pekko writer UUID}, are already stored. {@link SizeLimit#EVENTS} limits the
+   * size of the request.
    *
    * @param expectedSequenceNr the highest sequence number that the entity must currently have, or
    *     {@link #ANY}
@@ -505,7 +507,8 @@ public sealed interface EventRequest<R> {
    *     the sequence number, the version also detects new snapshots and durable states
    * @param keepsState true to keep a durable state that has the same persistence id
    * @param repairedAt see {@link Fenced#repairedAt}. If the value is not {@link #UNFENCED} and
-   *     {@code keepsState} is false, the deletion itself counts as a repair
+   *     {@code keepsState} is false, the deletion is itself recorded as a repair. An actor that
+   *     recovered before the deletion then cannot save a snapshot of the deleted state
    * @param isRemoval true if projections that start later must ignore the entity, as after the
    *     operator commands {@code delete-entity} and {@code erase}. If false, such projections
    *     report the deleted events as a <em>gap</em>, which means that the events left the database
@@ -586,8 +589,9 @@ public sealed interface EventRequest<R> {
   /**
    * Reads a summary of what an entity has stored, without payloads.
    *
-   * @param events the range of events whose {@linkplain EntityInventory#lastOffsets feeds and
-   *     offsets} the result reports
+   * @param events the range of events to examine. For each feed that contains one of these events,
+   *     the result reports the entity's {@linkplain EntityInventory#lastOffsets highest offset} in
+   *     that feed
    */
   record Inspect(String persistenceId, SequenceRange events)
       implements EntityRead<EntityInventory> {
@@ -612,8 +616,9 @@ public sealed interface EventRequest<R> {
    *
    * @param expectedSha256 the hash that the existing payload must have; see {@link Payload#sha256}
    * @param dropsSnapshots true to first delete the snapshots that include the event
-   * @param firstEvent the sequence number of the first event that recovery needs without those
-   *     snapshots. If snapshots must be deleted but this event has been deleted, the request fails
+   * @param firstEvent the sequence number of the event at which the replay must start once those
+   *     snapshots are gone. If snapshots must be deleted but event {@code firstEvent} has been
+   *     deleted, the request fails
    * @param keptSnapshot the sequence number of the earlier snapshot from which the entity will
    *     recover, if any. If snapshots must be deleted but this snapshot no longer exists, the
    *     request fails
@@ -646,9 +651,10 @@ public sealed interface EventRequest<R> {
 
   /**
    * Deletes an entity including its tombstone, so that its sequence numbers start at 1 again. The
-   * result is false if some keys remain, in which case the request must be repeated. A migration
-   * uses this request before it copies the entity again, so the request leaves no {@link
-   * DeletionMark}s, which would tell projections that they have missed events.
+   * result is false if some of the entity's keys remain in the database, in which case the request
+   * must be repeated. A migration uses this request before it copies the entity again, so the
+   * request leaves no {@link DeletionMark}s, which would tell projections that they have missed
+   * events.
    */
   record Purge(String persistenceId) implements Housekeeping<Boolean> {
     @Override
@@ -658,8 +664,9 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Atomically restores the data of a deleted entity. The restored sequence numbers are increased
-   * by the sequence number of the entity's tombstone, and the events are assigned new offsets.
+   * Atomically restores the data of a deleted entity. The events are assigned new offsets. Their
+   * sequence numbers are shifted above that of the tombstone, so that no number is used twice. For
+   * example, if the tombstone has the number 6, the events 1 to 5 become the events 7 to 11.
    *
    * @param expectedSequenceNr the sequence number of the tombstone, or 0 if there is no tombstone
    * @param history all events that the entity had before the deletion, together with its sequence
@@ -701,10 +708,11 @@ public sealed interface EventRequest<R> {
    * DeletionHolds}), so a client that waits until all keys are gone must send the request
    * repeatedly.
    *
-   * @param holds the positions of the projections, which determine the deleted events that must be
-   *     retained. If this is empty and the store has a single event group, the group reads the
-   *     positions from its own data. If it is empty and the store has several groups, the positions
-   *     count as {@linkplain DeletionHolds#UNKNOWN unknown}
+   * @param holds how far each projection has processed its feeds, which determines the deleted
+   *     events that must be retained. If this is empty and the store has a single event group, the
+   *     group reads the projections' progress from its own data. If it is empty and the store has
+   *     several groups, the progress is {@linkplain DeletionHolds#UNKNOWN unknown}, and all deleted
+   *     events are retained
    */
   record Sweep(String persistenceId, Optional<DeletionHolds> holds)
       implements Housekeeping<SweepRequests.Swept> {
@@ -727,10 +735,13 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores a durable state, which may be larger than the size limit of a Raft command. The state's
-   * revision must directly follow the stored revision, except that it may reuse the revision of a
-   * tombstone that the same actor system has written (Pekko 1.7 sometimes does that). The first
-   * revision must be 1, except in a migration. The request can be retried.
+   * Stores a durable state, which may be larger than the size limit of a Raft command. The request
+   * can be retried.
+   *
+   * <p>The state's revision must directly follow the stored revision, and the first revision must
+   * be 1, except in a migration. A state may also reuse the revision of a tombstone that the same
+   * actor system has written. This is needed because Pekko 1.7 reuses the revision of a deletion if
+   * the actor's next command was stashed.
    *
    * @param importedOffset for a migration, the offset that the state had in the other store, as in
    *     {@link Append}, and otherwise 0
@@ -814,13 +825,18 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Finds the ranges of offsets that an event group assigned at or after the time {@code micros}.
+   * Finds the offsets that an event group assigned at or after the time {@code micros}, for a query
+   * that starts at that time. The offsets may form several ranges, because clocks can be set back.
    * All times are in microseconds since 1970.
    *
    * @param slice any slice of the group
-   * @param presentMicros an upper bound for the current time
-   * @param baselineStart the time at which the nodes started or their clocks last jumped; see
-   *     {@link ClusterClock.Moment#baselineStart}
+   * @param presentMicros the sender's highest estimate of the current time. The group uses it to
+   *     recognize writes that were made while the clocks were ahead, because their times lie in the
+   *     future
+   * @param baselineStart the time at which the nodes started or their clocks last jumped ({@link
+   *     ClusterClock.Moment#baselineStart}). If the clocks were wrong just before that, the group
+   *     treats the writes of that period as if they had been made at this time, which is the latest
+   *     possible one
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
@@ -851,9 +867,10 @@ public sealed interface EventRequest<R> {
    * @param isForProjection true if the page includes deleted events that are retained for
    *     projections, and reports a {@linkplain FeedPage#hasGap gap} if deleted events are no longer
    *     in the database
-   * @param removedTo for a projection, the offset up to which deletions by a {@link DeleteEntity}
-   *     with {@code isRemoval} hide an entity completely. The page omits the events of the entities
-   *     that were deleted in this way at or before this offset, and does not report them as a gap
+   * @param removedTo lets a new projection ignore the entities that were deleted before it started.
+   *     The value is the store's last offset at that time, or 0 to ignore no entity. If a {@link
+   *     DeleteEntity} with {@code isRemoval} deleted an entity at or before this offset, the page
+   *     omits the entity's events, and does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -920,9 +937,9 @@ public sealed interface EventRequest<R> {
    * @param slice any slice of the group
    * @param after the offset after which writes are reported. The result lists the topics of those
    *     writes, which identify the feeds that may have new entries
-   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Offsets are derived from a
-   *     clock (see {@link Offsets}), and waiting for a watermark advances the group's clock to that
-   *     offset, so the value must not stand for a time in the future
+   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Each offset contains a time
+   *     (see {@link Offsets}), and the time in this value must not lie in the future. The group
+   *     advances its clock to this value, so all its later offsets would be in the future too
    * @param waits true if the writer delays the reply for a limited time until the condition in
    *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
    *     that does not wait is linearizable

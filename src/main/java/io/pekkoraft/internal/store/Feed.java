@@ -64,7 +64,8 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
    * Returns true if this feed and {@code other} are likely to have entries in common. Their slice
    * ranges must overlap. Feeds of the same kind must also have the same name, so two different tags
    * are assumed not to overlap, although an event can have both. Feeds of different kinds may
-   * overlap if they are in the same namespace, unless only one of the two contains durable states.
+   * overlap if they are in the same namespace, and either both or neither of them contain durable
+   * states.
    */
   public boolean mayOverlap(Feed other) {
     var isSameData =
@@ -170,7 +171,7 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
    * to which those slices have already been processed, for example by their previous owner.
    *
    * @param after the offset up to which all entries of these slices have been processed, even if
-   *     the instance's own offset is lower
+   *     the offset that the instance has stored for its own progress is lower
    */
   public record Share(Feed feed, long after) {
     public Share atLeast(long offset) {

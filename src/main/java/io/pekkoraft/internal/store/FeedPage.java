@@ -9,8 +9,8 @@ import java.util.Optional;
  * by offset (the position of a write in the order of all writes). A page is the result of an {@link
  * EventRequest.Fetch}.
  *
- * @param readTo the offset up to which the feed has been read. The group has no further entries of
- *     the feed up to this offset, so the next page starts after it
+ * @param readTo the offset up to which the feed has been read. The group has no entry of the feed
+ *     between the end of {@code entries} and this offset, so the next page starts after it
  * @param end the offset of the group's last write at the time when the page was read
  * @param nextBytes the size of the next entry if that entry did not fit into the page, and
  *     otherwise 0

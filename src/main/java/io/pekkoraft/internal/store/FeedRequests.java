@@ -45,6 +45,10 @@ public final class FeedRequests {
    * with the tag {@code tag}, and also events with at least one of {@code otherTags}. If the group
    * cannot determine this with a limited number of reads, the answer is true.
    *
+   * <p>A projection asks this if it starts to read {@code tag} later than {@code otherTags}. It
+   * ignores an entity that was removed in between only under {@code tag}, so it could receive just
+   * a part of that entity's events.
+   *
    * @param slice any slice of the group to ask
    * @param after the lower bound for the offset of the removal, exclusive
    * @param upTo the upper bound for the offset of the removal, inclusive
@@ -92,8 +96,8 @@ public final class FeedRequests {
    * The result of {@link LocateEvent}: the position of an event in the feeds.
    *
    * @param highest the highest sequence number of the entity
-   * @param offset the offset of the event, or the offset of the group's last write if the event is
-   *     not stored
+   * @param offset the offset of the event. If the event is not stored, this is the offset of the
+   *     group's last write, which is an upper bound for the offset that a swept event had
    * @param tags the tags of the event. The optional is empty if the event has been swept, or if its
    *     sequence number was never used
    * @param hasSweptEvents true if the store has swept any event of the entity
@@ -107,8 +111,9 @@ public final class FeedRequests {
    *
    * @param after the offset up to which the projection has processed the events
    * @param acceptedTo the offset up to which the application or an operator has accepted that
-   *     events are missing. The acceptance does not cover the events of an entity that was removed
-   *     as a whole after this offset, even if the events themselves have lower offsets
+   *     events are missing. For the events of a removed entity, the offset of the removal counts
+   *     instead of the event's own offset. For example, the value 100 does not cover an event at
+   *     offset 80 whose entity was removed at offset 120
    * @param removedTo the offset up to which the projection ignores removals. It does not need the
    *     events of an entity that was removed at or before this offset
    */

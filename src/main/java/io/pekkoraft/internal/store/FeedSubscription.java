@@ -20,10 +20,10 @@ import java.util.Optional;
  *     feed
  * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request that the query would send after a write to its feed. If the feed has
- *     changed, the writer may execute this request when it answers the watch. The resulting page
- *     includes no entries above the last offset that the same reply reports for the group. The
- *     value is empty if the query is unlikely to use the resulting page, for example because it is
- *     still catching up
+ *     changed, the writer may execute this request when it answers the watch. The reply to a watch
+ *     also reports the group's last offset, and the resulting page includes no entries above that
+ *     offset. The value is empty if the query is unlikely to use the resulting page, for example
+ *     because it is still catching up
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {

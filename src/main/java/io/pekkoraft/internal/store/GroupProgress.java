@@ -20,17 +20,20 @@ import java.util.Optional;
  * @param lastBatch the number of a batch, which is the unit in which the writer replicates writes
  *     through Raft. A replica that has applied this batch contains all writes up to {@code
  *     lastOffset}
- * @param boundary an offset at which a finite query can stop without delivering only some of the
- *     events of an atomic write. It is at or above {@link EventRequest.Watch#atLeast}, the offset
- *     for which the reader has waited, and is valid once the watermark has reached {@code atLeast}
+ * @param boundary an offset at or above {@link EventRequest.Watch#atLeast} that does not split an
+ *     atomic write. A finite query passes its intended end as {@code atLeast}. Each event of an
+ *     atomic write has its own offset, so that end may lie between two events of one write, and the
+ *     query therefore reads on to the boundary. The value is valid only if the watermark has
+ *     reached {@code atLeast}
  * @param topics the hashes of the tags, entity types and persistence ids that were written after
  *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. It is
  *     absent if the writer no longer remembers these writes, in which case all queries must fetch.
  *     It is also absent in the reply to a selective watch, which waits only for its subscribed
  *     feeds
  * @param updates either one update for each subscription of the watch, in the order of the
- *     subscriptions, or an empty list. If the list is empty, {@code topics} also applies to the
- *     subscribed feeds
+ *     subscriptions, or an empty list. An update tells whether the feed has changed, and may
+ *     contain its new entries. If the list is empty, {@code topics} also applies to the subscribed
+ *     feeds
  */
 public record GroupProgress(
     long watermark,

@@ -18,23 +18,31 @@ public final class ImportRequests {
   /**
    * A request that lets one slice continue the offset history of the <em>source store</em>, the
    * event store from which an export was taken. An offset is the position of a write in the order
-   * of all writes to the event store. Queries and projections can then resume from the offsets that
-   * they had reached in the source store. The request must be sent before any event or durable
-   * state that keeps its offset from the source store, because the store rejects an imported offset
-   * that is ahead of its own offsets.
+   * of all writes to the event store. It is derived from the clock, and also encodes the slice of
+   * the write. After this request, queries and projections can resume from the offsets that they
+   * had reached in the source store. The request must be sent before any event or durable state
+   * that keeps its offset from the source store, because the store rejects an imported offset that
+   * is ahead of its own offsets.
+   *
+   * <p>A restore from a backup discards the latest writes, which a query may already have read.
+   * Such a query must not resume. {@code gaps} and {@code refusedOffsets} let this store reject it,
+   * as the source store would have.
    *
    * @param lastOffset the last offset of the source store. Queries may resume from offsets up to
-   *     this value, and all later writes are assigned higher offsets, regardless of the clocks
+   *     this value. All later writes are assigned higher offsets, even if this store's clock is
+   *     behind
    * @param deletionMarks the {@link DeletionMark}s of this slice in the source store, from which a
-   *     projection learns that events were removed before it read them. They are added to the
+   *     projection learns that events were deleted before it read them. They are added to the
    *     existing marks
-   * @param refusedOffsets the offsets of this slice from which the source store has refused to
-   *     resume a query, because they were not part of its history. This store refuses them as well
+   * @param refusedOffsets single offsets of this slice from which the source store has already
+   *     refused to resume a query. They may lie outside the {@code gaps}. This store refuses them
+   *     as well
    * @param gapSet a number that identifies the complete list of {@code gaps} of this slice, because
    *     that list may be spread over several requests. Gaps that were stored with a different
    *     number, for example by an earlier import, no longer apply
-   * @param gaps ranges of offsets that belong to no write of this slice in the source store. A
-   *     query that resumes from such an offset is rejected. The ranges do not overlap
+   * @param gaps ranges of offsets that the history of this slice has jumped over, for example at a
+   *     restore or a change of leader. An offset of this slice in such a range can only come from a
+   *     discarded write, so a query that resumes from it is rejected. The ranges do not overlap
    */
   public record ImportSlice(
       int slice,
@@ -64,8 +72,8 @@ public final class ImportRequests {
    * yet. The highest sequence number of the id becomes {@code deletedTo}.
    *
    * @param deletedTo the sequence number up to which the events are deleted
-   * @param erasedAt the sequence number of the last deletion of the whole entity, which takes a
-   *     number of its own as an event does, or 0 if there was no such deletion
+   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
+   *     no such deletion. Like an event, such a deletion uses up one sequence number
    * @param firstOffset the offset at which queries for persistence ids list this id, or 0 to use
    *     the offset of the id's next event
    * @param exists false if the entity has been deleted as a whole, so that only its tombstone is

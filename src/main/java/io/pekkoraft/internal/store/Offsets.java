@@ -6,7 +6,7 @@ import java.time.Duration;
 /**
  * Creates and interprets <em>offsets</em>. An offset is the position of a write in the single order
  * of all writes to the event store, across all event groups (the Raft groups that store the
- * entities). Queries deliver their entries in this order, and can resume from an offset. Each write
+ * entities). Queries deliver their results in this order, and can resume from an offset. Each write
  * has at least one offset, and each event has its own offset.
  *
  * <p>The bit layout is part of the format on disk:
@@ -15,7 +15,7 @@ import java.time.Duration;
  * bits
  *  51  microseconds since 2025, from a hybrid logical clock
  *  10  the slice of the write, which makes the offset unique and identifies its group
- *   2  all set; a query uses them to number the parts of a split event
+ *   2  both 1 when stored; a query uses them to number the parts of a split event
  * </pre>
  *
  * <p>An event is <em>split</em> if an event adapter turns it into several events when it is read.
@@ -28,10 +28,13 @@ public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
   /**
-   * The step size of the clock bias, in microseconds. The bias is the amount that a group adds to
-   * the actual time when it creates offsets. It lets offsets keep advancing with the time if they
-   * are already far ahead, for example after a clock fault, and is a multiple of this value. See
-   * {@code HybridClock}.
+   * The step size of the clock bias, in microseconds. The <em>bias</em> is an amount that is added
+   * to the actual time when offsets are created, and is normally 0.
+   *
+   * <p>Offsets never decrease. If a clock fault has moved them far ahead, they would therefore stop
+   * following the time until it has caught up. The bias closes that distance. It is a multiple of
+   * this step, so that all nodes derive the same bias from slightly different offsets. See {@code
+   * HybridClock}.
    */
   public static final long BIAS_STEP_MICROS = 20_000_000;
 
@@ -106,9 +109,9 @@ public final class Offsets {
 
   /**
    * Returns the offset of one of the parts into which an event adapter splits an event. The last
-   * part has the offset of the event itself. If there are too many parts for the two bits, or if
-   * the offset is imported, a part may be given an earlier offset instead of a unique one. A query
-   * that resumes from such an offset repeats some parts, but does not lose any.
+   * part has the offset of the event itself. The two bits can number only four parts, and an
+   * imported offset has no such bits. The parts that cannot be numbered all share the offset {@code
+   * offset - 1}. A query that resumes from that offset repeats some parts, but does not lose any.
    *
    * @param part the index of the part, starting at 0
    */
@@ -146,20 +149,22 @@ public final class Offsets {
   }
 
   /**
-   * Returns true if a write that a migration copies for the persistence id may keep this offset.
-   * The offset must be positive, and must either be below {@link #IMPORT_LIMIT} or contain the
-   * slice of the id, as it does if an event store assigned it to that id.
+   * Returns true if a write of the given persistence id may keep this offset when a migration
+   * copies the write. Two kinds of offsets qualify: a positive offset below {@link #IMPORT_LIMIT},
+   * which comes from another journal, and a higher offset that contains the slice of the id, which
+   * comes from the export of an event store. {@link #isImported} is true only for the first kind.
    */
   public static boolean isImportable(long offset, String persistenceId) {
     return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));
   }
 
   /**
-   * Returns {@code imported}, the original offset that a migrated write keeps, after checking that
-   * it is below {@code assigned}, the offset that the group has reserved for the write. Queries
-   * read only up to the last offset that the group has assigned, so they would miss an entry with a
-   * higher offset.
+   * Checks that the original offset of a migrated write is low enough for the write to keep it, and
+   * returns that offset. Queries read only up to the last offset that the group has assigned, so
+   * they would miss a write with a higher offset.
    *
+   * @param imported the original offset, of either kind that {@link #isImportable} allows
+   * @param assigned the offset that the write would get if it did not keep its original offset
    * @throws SequenceConflict if {@code imported} is not below {@code assigned}
    */
   static long requireBelow(long imported, long assigned) {

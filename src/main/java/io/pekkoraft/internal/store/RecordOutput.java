@@ -66,7 +66,7 @@ public final class RecordOutput {
     return this;
   }
 
-  /** Appends all fields that have been written to {@code other}. */
+  /** Appends the fields of {@code other} to this record. */
   public RecordOutput append(RecordOutput other) {
     if (!other.before.isEmpty()) {
       before = toByteString().concat(other.before);

@@ -19,21 +19,28 @@ public enum SizeLimit {
   STATE(32, "A durable state", "Divide the entity into smaller ones."),
   /**
    * The limit for the change that a view's handler makes for one envelope. A view is a read model
-   * that a projection maintains in the event store. The limit counts the keys that the handler
-   * reads, and the rows that the handler writes together with their index entries.
+   * that a projection maintains in the event store. The limit counts the rows that the handler
+   * writes, together with their index entries. It also counts the keys that the handler reads,
+   * because they are sent with the change so that the store can check that the reads are still
+   * current.
    */
   VIEW_CHANGE(32, "The change of a view", "Change fewer rows for one envelope."),
   /**
-   * The limit for one snapshot. A large snapshot is stored in pieces, each under its own key. The
-   * size is limited because the deletions of all these keys, at 23 bytes each, must fit into a
-   * single Raft command.
+   * The limit for one snapshot. Besides memory, there is a second reason for this limit. A large
+   * snapshot is stored in pieces of 32 KiB, each under its own key, and a single Raft command must
+   * be able to delete all these keys. For a snapshot of the maximum size, these deletions take
+   * about 52 KiB (2,304 keys at 23 bytes each).
    */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
-  /** The limit for any request or reply that is sent between nodes. */
+  /**
+   * The limit for any request or reply that is sent between nodes. It is 1 MiB above the largest
+   * other limit, which leaves room for the fields that accompany the payload.
+   */
   REQUEST(73, "A write", "Persist less at once.");
 
   /**
-   * The maximum length of a persistence id or a tag, in UTF-8 bytes and including its namespace.
+   * The maximum length of a persistence id or a tag, in UTF-8 bytes. The length includes the prefix
+   * that names the tenant (the namespace), such as {@code @b:} in {@code @b:Cart|1}.
    */
   public static final int MAX_NAME_BYTES = 4096;
 

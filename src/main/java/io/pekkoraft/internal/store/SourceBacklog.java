@@ -4,37 +4,41 @@ import io.pekkoraft.internal.store.Feed.Position;
 import java.util.List;
 
 /**
- * The entries that a projection still has to process in the feeds that it reads, up to a
- * <em>target</em> offset. An offset is the position of a write in the order of all writes to the
- * event store. A {@link Feed} is the sequence of entries of one query, and a {@link Position} is
- * the offset that the projection has reached in a feed.
+ * The entries that a projection still has to process, up to a <em>target</em> offset. This is the
+ * result of {@code EventClient.findBacklog}. An entry is one item that a query returns, such as an
+ * event or a durable state, and its offset is its place in the order of all writes to the event
+ * store. A {@link Feed} is the sequence of entries of one query, and a {@link Position} is the
+ * offset that the projection has reached in a feed.
  *
  * <p>Comparing the projection's offset with the last offset of the store does not show whether the
  * projection is behind. For example, if the last event with a tag has the offset 80, the projection
  * instance for that tag stays at 80, although the store may have reached 900. Therefore each event
- * group (a Raft group that stores some of the slices) searches its index for an entry between the
- * position and the target.
+ * group (a Raft group that stores some of the slices) searches its index for the first and the last
+ * entry between the position and the target.
  *
  * @param end the highest offset of the groups that were asked. If the target was {@link #NOW}, this
- *     offset covers all writes that were acknowledged before the call, so later calls can use it as
- *     a fixed target. This is not guaranteed if the call allowed stale reads
- * @param waiting for each position that is behind, the first unprocessed entry in each group
+ *     offset covers all writes that were acknowledged before {@code findBacklog} was called, so
+ *     later calls can use it as a fixed target. This is not guaranteed if the caller allowed stale
+ *     reads
+ * @param waiting one element for each position and each group in which that position is behind
  */
 public record SourceBacklog(long end, List<Waiting> waiting) {
   /** The target offset that stands for the current end of the feeds. */
   public static final long NOW = Long.MAX_VALUE;
 
   /**
-   * Describes the first entry in one group that a projection has not yet processed after a
-   * position.
+   * Describes the entries in one group that a projection has not yet processed after a position.
    *
-   * @param timestamp the time at which the entry was written, in milliseconds since 1970. It is 0
-   *     if the time is unknown, or if the search stopped before it found an entry, in which case
-   *     the position counts as behind. The search stops early after it has passed too many deleted
-   *     keys, or too many index entries of slices outside the feed's range
-   * @param lastOffset an offset that the position must reach before it can be up to date, unless
-   *     entries are removed. It is the offset of the last entry up to the target, or a lower offset
-   *     if the search stopped early
+   * <p>To limit its cost, the search of the index gives up after it has skipped too many tombstones
+   * of deleted keys, or too many entries of slices outside the feed's range. The position then
+   * counts as behind.
+   *
+   * @param timestamp the time at which the first of these entries was written, in milliseconds
+   *     since 1970. It is 0 if the time is unknown, or if the search gave up before it found an
+   *     entry
+   * @param lastOffset the offset of the last of these entries up to the target, or a lower offset
+   *     if the search gave up. The position is behind at least until it reaches this offset, unless
+   *     the entries are deleted in the meantime
    */
   public record Waiting(Position position, long timestamp, long lastOffset) {}
 

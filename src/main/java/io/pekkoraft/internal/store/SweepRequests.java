@@ -20,8 +20,9 @@ public final class SweepRequests {
    * The result of a sweep of one persistence id, which reports whether any deleted data is still
    * stored.
    *
-   * @param isComplete true if the keys of all deleted data have been removed, and no projection
-   *     still has to process the deletion of the durable state
+   * @param isComplete true if the keys of all deleted data have been removed. If the id had a
+   *     durable state (Pekko's alternative to events) that was deleted, the sweep must also no
+   *     longer be waiting for a projection to process that deletion
    * @param holders the projections for which the sweep is waiting. The list is empty if the sweep
    *     is complete, or if it has only reached its size limit and must be repeated for the
    *     remaining keys
@@ -37,7 +38,7 @@ public final class SweepRequests {
    * @param slice any slice of the group to ask
    * @param awaitedTo the offset (position in the order of all writes) up to which the caller is
    *     waiting for deletions to be swept. This makes the writer examine those deletions without
-   *     delay. If it is 0, the reply may be stale and does not need a quorum
+   *     delay. If the offset is 0, the reply may be stale and does not need a quorum
    * @param isForced true if the deletions up to {@code awaitedTo} must be swept without waiting for
    *     projections
    */

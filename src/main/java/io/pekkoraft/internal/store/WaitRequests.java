@@ -31,19 +31,22 @@ public final class WaitRequests {
    * The reason why a reader has to wait for a view.
    *
    * @param text a description in full sentences, for the error message if the wait times out
-   * @param asOf the last offset of the stored data in which the reason was found
+   * @param asOf the offset of the event group's latest write in the data against which the request
+   *     was evaluated. The writer uses it to detect later writes that may already have ended the
+   *     wait
    * @param awaited the offset that a projection instance must commit before the answer can change.
    *     It is empty if the reader is not waiting for the offset of a particular instance, for
    *     example because the instance has not started. The writer then evaluates the request again
-   *     after a change of the projection that does more than advance offsets
+   *     after each write of the projection that may change more than offsets, such as the start of
+   *     an instance
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 
   /**
-   * A long poll with which a projection instance of the named view learns that a reader is waiting,
-   * and that it should therefore commit the events that it has processed without waiting for more.
-   * The result is true as soon as a reader waits for the view, or false if no reader has arrived
-   * after some time.
+   * A long poll with which a projection instance of the named view learns that a reader is waiting.
+   * The instance should then commit the events that it has processed, instead of collecting more
+   * events first. The result is true as soon as a reader waits for the view, or false if no reader
+   * has arrived after some time.
    */
   public record WatchWaits(String name) implements WriterRead<Boolean> {
     @Override

@@ -23,7 +23,8 @@ public enum Workload {
   DELETION,
   /**
    * Reads of the rows of a view (a projection's read model in the event store) by their keys. Like
-   * a scan of the view, such a read may have to wait while a large change is applied to the view.
+   * a scan of the view, such a read may have to wait while a change that was too large for one Raft
+   * command is applied to the view in several steps.
    */
   VIEW_LOOKUP,
   VIEW_SCAN;

@@ -56,8 +56,13 @@ public interface RaftReadJournal
         LoadEventQuery {
   /**
    * Returns the highest sequence number of a persistence id, or empty if no event has been written
-   * for the id, if its sequence numbers have been reset, or if the whole entity has been deleted.
-   * With Pekko 1.2 or later, the read journal also implements {@code
+   * for the id. Deleting only events, as {@link EventSourcedCleanup#deleteEventsTo} does, leaves
+   * the result unchanged. The result becomes empty if the entity is deleted as a whole, which
+   * {@link EventSourcedCleanup#deleteAll(String, boolean)} does unless the id also has a durable
+   * state. It also becomes empty if a cleanup resets the id's sequence numbers so that they restart
+   * at 1.
+   *
+   * <p>With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String persistenceId);

@@ -23,9 +23,11 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
- * repeat. The reset follows the deletion, and waits until the projections have processed the
- * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
- * operation fails with an {@link IllegalStateException}, and the data stays deleted.
+ * repeat. The operation first deletes the state, and stores a record of the deletion for queries to
+ * deliver. The reset discards that record, so the operation waits until the projections have
+ * processed it. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
+ * operation fails with an {@link IllegalStateException}. The state then stays deleted, but the
+ * revision numbers are not reset.
  *
  * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
  * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code
@@ -58,9 +60,10 @@ public final class DurableStateCleanup {
    * Deletes the durable state of a persistence id, if it has a state. Events and snapshots with the
    * same persistence id are kept.
    *
-   * @param resetRevisionNumber if true, the revision numbers of the persistence id restart at 1,
-   *     and queries may miss the deletion. If false, the deletion is stored as the next revision,
-   *     and queries deliver it
+   * @param resetRevisionNumber if false, the deletion is stored as the next revision, and queries
+   *     deliver it. If true, that revision is discarded once the projections have processed it, and
+   *     the revision numbers of the persistence id restart at 1. A query that is not part of a
+   *     projection may then miss the deletion
    */
   public Future<Done> deleteState(String persistenceId, boolean resetRevisionNumber) {
     return PluginStore.toScala(cleanup.deleteState(persistenceId, resetRevisionNumber));

@@ -64,8 +64,8 @@ public final class RaftProjection {
    * @param projectionId the id of the instance. Its name must be the name of the view, or the
    *     instance logs an error and stops
    * @param sourceProvider the source, which must give each envelope a distinct offset and preserve
-   *     the order of the envelopes. The instance fails if its source merges, splits, reorders or
-   *     repeats envelopes
+   *     the order of the envelopes. The instance fails if its source merges several queries, splits
+   *     an event into several envelopes, or reorders or repeats envelopes
    */
   public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
       ProjectionId projectionId,
@@ -125,8 +125,9 @@ public final class RaftProjection {
    * therefore drop elements, but must not reorder or duplicate them.
    *
    * <p>A dropped element counts as unprocessed until the flow emits a later element. During that
-   * time it adds to the projection's lag, and if its event is deleted, the event store retains the
-   * event for the projection. For this reason, prefer to filter in the source.
+   * time it adds to the projection's lag. It also delays the removal of its event from the disks,
+   * because the event store retains a deleted event for a limited time if a projection has not
+   * processed it yet. For these reasons, prefer to filter in the source.
    */
   public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
       ProjectionId projectionId,
@@ -164,8 +165,8 @@ public final class RaftProjection {
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store
-   * @param entityTypes 1 to 64 distinct entity types. With any other number, the instance fails
-   *     when it starts. Their order and any duplicates are ignored
+   * @param entityTypes the entity types, in any order. Duplicates are ignored. The instance fails
+   *     when it starts unless there are 1 to 64 different types
    * @param maxSlice the last slice of the range, inclusive
    * @param <E> a common supertype of the events of all these entity types
    */
@@ -186,10 +187,14 @@ public final class RaftProjection {
    * <p>The result of {@code offset} is stored immediately, even if it is empty, so the old table is
    * needed only for the first start. The initial offset does not apply after a rebuild (in which
    * the projection processes all events again) or after Pekko's {@code
-   * ProjectionManagement.clearOffset}. The instance then starts with the first envelope. The
-   * initial offset also does not apply to slices that the instance takes over from another
-   * instance, which continue from that instance's offset. A view that starts after an initial
-   * offset has missed the earlier events, so the projection's status reports it as incomplete.
+   * ProjectionManagement.clearOffset}. The instance then starts with the first envelope.
+   *
+   * <p>If you change the number of instances of a projection that reads by slices, the new
+   * instances take over the slices of the old ones. These slices continue from the offsets of the
+   * old instances, and not from the initial offset.
+   *
+   * <p>A view that starts after an initial offset has missed the earlier events, so the
+   * projection's status reports it as incomplete.
    *
    * @param offset a function that looks up the initial offset. It is no longer called once its
    *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
@@ -208,10 +213,14 @@ public final class RaftProjection {
    * source, because its result would otherwise be incomplete without anyone noticing.
    *
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
-   * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised. Entities that
-   * were removed with {@code ctl delete-entity} or {@code ctl erase} of the command-line tool
-   * before the projection started do not count as a gap, unless the projection has an {@linkplain
-   * #withInitialOffset initial offset}, or has no view and is being rebuilt.
+   * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised.
+   *
+   * <p>An operator can delete a whole entity with {@code ctl delete-entity} or {@code ctl erase} of
+   * the command-line tool. A projection that starts afterward normally ignores that entity, so the
+   * deletion causes no gap. However, a projection cannot ignore the entity if it continues earlier
+   * work, which may include some of the entity's events. This applies to a projection with an
+   * {@linkplain #withInitialOffset initial offset}. It also applies to the rebuild of a projection
+   * without a view, because such a rebuild does not discard the handler's earlier results.
    *
    * @return a source provider to pass to the factory methods of this class
    */

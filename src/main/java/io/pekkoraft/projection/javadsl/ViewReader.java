@@ -98,9 +98,10 @@ public final class ViewReader<R> {
 
   /**
    * Waits until the view includes an event, so that all reads that start afterward, on any node,
-   * see the effect of the event. The method also waits for the entity's earlier events under each
-   * tag or entity type that the projection has started to read. An event that the source or the
-   * handler ignores counts as included. Canceling the result stops the wait.
+   * see the effect of the event. The method also waits for the entity's earlier events, even if
+   * they have other tags. For those events, it considers only the tags and entity types that the
+   * projection has already started to read. An event that the projection's source or handler
+   * ignores counts as included. Canceling the result stops the wait.
    *
    * <p>The result fails with one of these exceptions:
    *
@@ -118,7 +119,8 @@ public final class ViewReader<R> {
    *       could read it.
    *   <li>An {@link IllegalStateException} if the view reads only by tags and the event is no
    *       longer stored, so that its tags are unknown.
-   *   <li>An {@link IllegalStateException} if the view's source is not this event store.
+   *   <li>An {@link IllegalStateException} if the projection does not read its events from this
+   *       event store.
    * </ul>
    *
    * @param sequenceNr the sequence number of a stored event, at least 1. An entity can obtain it
@@ -132,22 +134,22 @@ public final class ViewReader<R> {
   }
 
   /**
-   * Waits until the view includes all events or durable states of its source that were acknowledged
-   * before this call. The wait ignores events that the projection has skipped (passed without
-   * processing them, for example after a failure of the handler), and deleted events whose loss has
-   * been accepted (see {@link RaftProjection#acceptingGap}). The method contacts each Raft group of
-   * the event store, and waits for the slowest instance of the projection. Canceling the result
-   * stops the wait.
+   * Waits until the view includes all events or durable states that its projection reads and that
+   * were acknowledged before this call. The wait ignores events that the projection has skipped
+   * (passed without processing them, for example after a failure of the handler), and deleted
+   * events whose loss has been accepted (see {@link RaftProjection#acceptingGap}). The method
+   * contacts each Raft group of the event store, and waits for the slowest instance of the
+   * projection. Canceling the result stops the wait.
    *
    * @param sources the tags or entity types that the view reads, at least one. The event store
    *     learns of a projection instance only when the instance starts, so the wait continues until
-   *     each of these sources is being read
+   *     an instance is reading each of these tags or entity types
    * @param timeout the maximum time to wait, which must be positive and at most 30 days
    * @return a stage that completes when the view has caught up. It fails with a {@link
    *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires,
    *     and with an {@link IllegalStateException} if the view is incomplete (for example, because
-   *     events were deleted before the projection could read them) or its source is not this event
-   *     store
+   *     events were deleted before the projection could read them) or if the projection does not
+   *     read from this event store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {

@@ -30,8 +30,9 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>If a method needs rows that have not been loaded from the event store yet, it may abort the
- * handler's call. The handler is then called again after the rows have been loaded. After four such
- * calls for one envelope, the method blocks until the rows are loaded instead.
+ * handler's call. The handler is then called again after the rows have been loaded. After four
+ * aborted calls for one envelope, the method no longer aborts the call, but blocks until the rows
+ * are loaded.
  *
  * <p>One call of the handler may read up to 64 MiB, and change up to 32 MiB of keys, rows and index
  * entries. If it exceeds these limits, it fails with an {@link IllegalArgumentException}. The same

@@ -10,7 +10,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * ViewHandler} without an event store or a running projection. This class is the Scala API for
  * {@link io.pekkoraft.projection.javadsl.InMemoryTables}.
  *
- * @param <R> the type of the rows in the view's unnamed table
+ * @param <R> the type of the rows in the view's unnamed table, which is the table that {@link
+ *     View#of} declares, or {@code Void} if the view has only named tables
  */
 public final class InMemoryTables<R> {
   private final MemoryView<R> view;

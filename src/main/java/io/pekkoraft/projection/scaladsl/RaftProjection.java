@@ -143,8 +143,8 @@ public final class RaftProjection {
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store
-   * @param entityTypes 1 to 64 distinct entity types. With any other number, the instance fails
-   *     when it starts. Their order and any duplicates are ignored
+   * @param entityTypes the entity types, in any order. Duplicates are ignored. The instance fails
+   *     when it starts unless there are 1 to 64 different types
    * @param maxSlice the last slice of the range, inclusive
    * @param <E> a common supertype of the events of all these entity types
    */
@@ -190,10 +190,14 @@ public final class RaftProjection {
    * source, because its result would otherwise be incomplete without anyone noticing.
    *
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
-   * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised. Entities that
-   * were removed with {@code ctl delete-entity} or {@code ctl erase} of the command-line tool
-   * before the projection started do not count as a gap, unless the projection has an {@linkplain
-   * #withInitialOffset initial offset}, or has no view and is being rebuilt.
+   * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised.
+   *
+   * <p>An operator can delete a whole entity with {@code ctl delete-entity} or {@code ctl erase} of
+   * the command-line tool. A projection that starts afterward normally ignores that entity, so the
+   * deletion causes no gap. However, a projection cannot ignore the entity if it continues earlier
+   * work, which may include some of the entity's events. This applies to a projection with an
+   * {@linkplain #withInitialOffset initial offset}. It also applies to the rebuild of a projection
+   * without a view, because such a rebuild does not discard the handler's earlier results.
    *
    * @return a source provider to pass to the factory methods of this class
    */

@@ -19,14 +19,17 @@ public final class ShardedProjection {
    * Starts the instances of a projection on the nodes of the cluster, with the default settings of
    * {@code ShardedDaemonProcess}.
    *
-   * @param name the name of the projection, which must also be the name of its view if it fills a
-   *     view
+   * <p>Call this method once per projection, because a projection has only one source. To read
+   * several entity types, create one source for all of them with {@link
+   * RaftProjection#eventsBySlices}.
+   *
+   * @param name the name of the projection. If the projection fills a view (a read model that is
+   *     kept in the event store), this must be the name of the view
    * @param instances the number of instances, from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
    *     range
    * @throws IllegalStateException if {@code init} has already been called with this name in this
-   *     actor system. A projection has only one source. To read several entity types, use {@link
-   *     RaftProjection#eventsBySlices}
+   *     actor system
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
     io.pekkoraft.projection.javadsl.ShardedProjection.init(system, name, instances, factory);

@@ -27,7 +27,8 @@ import scala.jdk.javaapi.OptionConverters;
  * io.pekkoraft.projection.javadsl.ViewReader}, which documents the consistency guarantees and the
  * errors.
  *
- * @param <R> the row type of the table on which the methods with key parameters operate
+ * @param <R> the row type of the table that {@code get} and {@link #getAll} read. Use {@link
+ *     #table} to read another table of the view
  */
 public final class ViewReader<R> {
   private final ViewReads<R> reads;
@@ -55,7 +56,10 @@ public final class ViewReader<R> {
     return new ViewReader<>(ViewReads.of(system, view, pluginId));
   }
 
-  /** Returns a reader whose methods with key parameters operate on the given table of the view. */
+  /**
+   * Returns a reader whose {@code get} and {@link #getAll} methods read the given table of the
+   * view.
+   */
   public <T> ViewReader<T> table(ViewTable<T> table) {
     return new ViewReader<>(reads.table(table));
   }

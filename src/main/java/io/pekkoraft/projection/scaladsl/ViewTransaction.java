@@ -74,8 +74,8 @@ public final class ViewTransaction<R> {
    * handler that changes many rows, because the rows for all its {@code update} calls are loaded
    * from the event store together.
    *
-   * @param initial the value that is passed to {@code change} if the row does not exist. The
-   *     function must not modify this object
+   * @param initial the value that is passed to {@code change} if the row does not exist. {@code
+   *     change} must not modify this value
    */
   public void update(String key, R initial, Function1<R, R> change) {
     call.update(key, initial, change::apply);

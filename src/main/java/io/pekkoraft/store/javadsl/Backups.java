@@ -92,8 +92,9 @@ public final class Backups {
 
   /**
    * Writes a backup to a directory on this node, while the cluster keeps running. At the start of
-   * the backup, writes to the event store are paused for one or two network round trips. A single
-   * pause never lasts longer than 0.8 seconds.
+   * the backup, writes to the event store are paused for one or two network round trips. The pause
+   * lets the backup capture all event groups at one instant. If that attempt fails, it is repeated
+   * with another pause. No pause lasts longer than 0.8 seconds.
    *
    * @param directory the target directory, which must be empty or not exist yet
    * @param bytesPerSecond the bandwidth limit, at least 1 MiB/s
@@ -123,9 +124,9 @@ public final class Backups {
   /**
    * Returns the last complete backup of the cluster, regardless of which node or command created
    * it. This method does not block. If this node was down or unreachable when the backup was made,
-   * this call may not return that backup yet. The node learns of the backup from the other nodes
-   * shortly after the call. The result does not indicate whether the backup's files still exist or
-   * are intact.
+   * this call may not return that backup yet. Calling this method makes the node ask the other
+   * nodes in the background, so a later call returns the backup. The result does not indicate
+   * whether the backup's files still exist or are intact.
    */
   public Optional<BackupInfo> last() {
     return node.last();
@@ -143,8 +144,9 @@ public final class Backups {
    * Allows this cluster to write to its archive (the continuous backup) although the ownership
    * check has failed. That check prevents two copies of a cluster from writing to the same
    * location. When it fails, {@link ArchiveStatus#problem} reports one of these causes: the
-   * location was emptied or reverted to an older state, the cluster's disks now have other node
-   * names or paths, or a cluster that runs on copies of these disks has written to the location.
+   * location was emptied or reverted to an older state, the cluster's data directories are now used
+   * by nodes with other names or at other paths, or a cluster that runs on copies of these disks
+   * has written to the location.
    *
    * <p>Call this method only on the original cluster, after all copies have stopped. Data that such
    * a copy has archived cannot be restored afterward.
@@ -159,9 +161,9 @@ public final class Backups {
 
   /**
    * Requests a new base backup (a full backup from which a restore starts) in the archive, and
-   * records the request in the audit log. A recent base backup shortens later restores. Data that
-   * was erased from the cluster before this call expires from the archive when the new base backup
-   * is as old as {@code pekko-raft.archive.retention}.
+   * records the request in the audit log. A recent base backup shortens later restores. Deleted
+   * data that was erased (removed from the nodes' files) before this call expires from the archive
+   * when the new base backup is as old as {@code pekko-raft.archive.retention}.
    *
    * @return a stage that completes when the archive has recorded the request, which then survives
    *     restarts. The base backup itself is taken later, in the background. The stage fails with a
@@ -258,10 +260,11 @@ public final class Backups {
    * Creates the data directories of a new cluster from an archive (a continuous backup), with the
    * event store as it was at the given time. This method blocks.
    *
-   * <p>The application's own state machines may be restored to an earlier state. Plain groups
-   * (groups whose peers the application spawns itself) are restored from the last base backup (full
-   * backup) before that time. Machine groups (groups that {@code ClusterRaft} runs) are restored
-   * from their last snapshot before that time; see {@link RestoreResult#machineGroups}.
+   * <p>The application's own state machines may be restored to a state that is older than the given
+   * time. Plain groups (groups whose peers the application spawns itself) are restored from the
+   * last base backup (full backup) before that time. Machine groups (groups that {@code
+   * ClusterRaft} runs) are restored from their last snapshot before that time; see {@link
+   * RestoreResult#machineGroups}.
    *
    * @param archive the location of the archive, in the format of {@code
    *     pekko-raft.archive.location}
@@ -273,8 +276,9 @@ public final class Backups {
    *     calling thread. If the callback throws an exception, the restore is interrupted
    * @throws BackupException if the archive does not cover the time, or if the time is uncertain
    *     because the clocks of the nodes disagreed or had just jumped. The message then names the
-   *     nearest restorable instants. If the exception has the reason {@code FAILED}, calling the
-   *     method again with the same arguments resumes the restore
+   *     nearest restorable instants. The exception is also thrown for a failure that may be
+   *     temporary, such as an I/O error. Its {@link BackupException#reason} is then {@code FAILED},
+   *     and calling the method again with the same arguments resumes the restore
    */
   public static RestoreResult restoreArchive(
       String archive,

@@ -144,24 +144,31 @@ public final class ProjectionAdmin {
    * projection stays paused. If a rebuild is already in progress, it starts over.
    *
    * <p>For a projection with a view, the rebuild fills a new set of rows, while readers continue to
-   * use the old rows, which are kept up to date. When the new rows have caught up, readers switch
-   * to them, and {@link ProjectionStatus#rebuild} becomes empty. The new rows contain no data of
-   * entities that were {@linkplain StoredEntities#delete deleted} or {@linkplain
-   * StoredEntities#erase erased} before the rebuild, and such deletions do not require {@code
+   * use the old rows. The old rows are kept up to date, unless their source is external, such as
+   * Kafka. When the new rows have caught up, readers switch to them, and {@link
+   * ProjectionStatus#rebuild} becomes empty.
+   *
+   * <p>The rebuild of a view ignores entities that were {@linkplain StoredEntities#delete deleted}
+   * or {@linkplain StoredEntities#erase erased} as a whole before the rebuild. The new rows contain
+   * no data of these entities, and their events do not count as deleted events that require {@code
    * force}.
    *
-   * <p>In some cases, readers switch only when you call {@link #finishRebuild}: if the source of
-   * the old or the new rows is external, such as Kafka, if the source changes from tags to slices,
-   * or if the rebuild itself has missed events. Old rows that have an external source are not
-   * updated during the rebuild.
+   * <p>In the following cases, readers switch only when you call {@link #finishRebuild}:
    *
-   * <p>For a projection without a view, the offsets are discarded immediately, and the handler
-   * repeats all its side effects.
+   * <ul>
+   *   <li>The source of the old or the new rows is external.
+   *   <li>The source changes from tags to slices.
+   *   <li>The rebuild has missed events, for example because they were deleted from the store
+   *       before the rebuild reached them.
+   * </ul>
+   *
+   * For a projection without a view, the offsets are discarded immediately, and the handler repeats
+   * all its side effects.
    *
    * @param force true to rebuild even though the source may no longer have all events
    * @return a stage that completes when the rebuild has started. Unless {@code force} is true, it
-   *     fails with an {@link IllegalStateException} if events of the source were deleted, or if the
-   *     projection has a view and its source is not this event store
+   *     fails with an {@link IllegalStateException} if events that the rebuild needs were deleted,
+   *     or if the projection has a view and its source is not this event store
    */
   public CompletionStage<Done> rebuild(String name, boolean force) {
     return forCaller(
@@ -303,8 +310,8 @@ public final class ProjectionAdmin {
 
   /**
    * Rejects a rebuild that would miss events, unless {@code force} is true. If the rebuild is
-   * forced, this method records that the new build (the offsets and rows that the rebuild fills)
-   * accepts the loss of the deleted events.
+   * forced, this method records that the rebuild may run without the events that have been deleted
+   * so far.
    */
   private CompletionStage<Done> checkSource(ProjectionState state, boolean force) {
     var hasOtherSource = RebuildRules.hasForeignSource(state);
@@ -333,10 +340,10 @@ public final class ProjectionAdmin {
                 return gaps.accept();
               }
               // No deleted events that the rebuild needs were found, but the check covers only the
-              // tags and entity types that the store knows so far. An instance that has not managed
-              // to start yet, or that adds an entity type, may read others. For a forced rebuild,
-              // record the operator's consent, so that such an instance may start even if it finds
-              // deleted events.
+              // tags and entity types that the store knows so far. An instance may read other tags
+              // or types, if it has not managed to start yet or if it adds an entity type. For a
+              // forced rebuild, record the operator's consent, so that such an instance may start
+              // even if it finds deleted events.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -393,8 +400,10 @@ public final class ProjectionAdmin {
    *
    * <ul>
    *   <li>The instance may still be running.
-   *   <li>A running instance reads other slices of the same entity type.
-   *   <li>The projection has no source other than the source of this instance.
+   *   <li>A running instance reads other slices of the same entity type, so that type is still in
+   *       use. Instead, start an instance that takes over this instance's slices.
+   *   <li>No other instance reads a different tag or entity type. To remove the whole projection,
+   *       use {@link #drop} instead.
    *   <li>A rebuild is in progress.
    *   <li>The instance has unprocessed events, and {@code force} is false.
    * </ul>
@@ -467,6 +476,10 @@ public final class ProjectionAdmin {
    * is resumed. The instance misses or repeats all events between its old offset and the new
    * offset. The change is recorded in the list that the command {@code ctl skipped} shows.
    *
+   * <p>Offsets are normally not consecutive, so adding 1 to an offset rarely skips an event. To
+   * catch that mistake, this method rejects a higher offset that is still below the offset of the
+   * instance's next event. To skip an event on which the instance fails, use {@link #skip}.
+   *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the value of a {@code Sequence} offset of this event store, or 0 for the
    *     beginning
@@ -475,7 +488,7 @@ public final class ProjectionAdmin {
    * @return a stage that fails with an {@link IllegalStateException} if the instance is not paused,
    *     if its source is not this event store, or if it fills a view and {@code force} is false.
    *     The stage fails with an {@link IllegalArgumentException} if the offset is negative, is
-   *     beyond the end of the store, or moves the instance forward but stops before its next event
+   *     beyond the end of the store, or is rejected as described above
    */
   public CompletionStage<Done> setOffset(String name, String instance, long offset, boolean force) {
     return forCaller(moveOf(name, instance, force).thenCompose(move -> move.toOffset(offset)));
@@ -510,8 +523,8 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Deletes the row with the given key from the unnamed table of a view. See {@link
-   * #deleteRow(String, String, List)}.
+   * Deletes the row with the given key from the unnamed table of a view, which holds the rows of
+   * the type that the view itself declares. See {@link #deleteRow(String, String, List)}.
    */
   public CompletionStage<Boolean> deleteRow(String name, String key) {
     return deleteRow(name, RowKeys.UNNAMED, List.of(key));

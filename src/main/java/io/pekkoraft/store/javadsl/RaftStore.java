@@ -33,13 +33,15 @@ import org.apache.pekko.annotation.ApiMayChange;
  * store.storedEntities().erase("customer-17", Duration.ofHours(1));
  * }</pre>
  *
- * <p>If the configuration has {@code include "pekko-raft-persistence"}, the event store starts with
- * the actor system. Otherwise the first method that needs the store starts it, and blocks while the
+ * If the configuration has {@code include "pekko-raft-persistence"}, the event store starts with
+ * the actor system. If it includes {@code "pekko-raft-cluster"} without that file, the cluster has
+ * no event store, and the methods that need the store throw an {@link IllegalStateException}. If it
+ * includes neither file, the first method that needs the store starts it, and blocks while the
  * node's data directory is opened. {@link #backups} never starts the store.
  *
  * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
  * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an
- * incompatible format, or if the cluster runs without the replicated journal.
+ * incompatible format.
  */
 @ApiMayChange
 public final class RaftStore implements Extension {
@@ -69,7 +71,7 @@ public final class RaftStore implements Extension {
    */
   public CompletionStage<Done> ready() {
     var node = Node.get(system);
-    node.store(); // This throws if the cluster runs without the journal.
+    node.store(); // This throws if the cluster has no event store.
     return node.ready();
   }
 
@@ -97,12 +99,14 @@ public final class RaftStore implements Extension {
    *
    * <p>The erasure first waits for each projection that has not yet processed deleted events, for
    * at most half of {@code erase-within}. The nodes log which projections they are waiting for. In
-   * contrast, {@link StoredEntities#erase} waits only for the events of one entity.
+   * contrast, {@link StoredEntities#erase} waits only until the projections have processed the
+   * events of the entity that it erases.
    *
-   * <p>If the projection of a view (a read model) has passed a deleted event without processing it,
-   * the view may still have rows that this event would have deleted. The erasure then waits without
-   * a time limit until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events,
-   * and the nodes log the reason. You should therefore apply a timeout to the result.
+   * <p>The projection of a view (a read model) may have moved past an event without processing it,
+   * for example because it skipped the event after a failure. If that event has been deleted, the
+   * view may still have rows that the handler would have deleted for the event. The erasure then
+   * waits without a time limit until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from
+   * the events, and the nodes log the reason. You should therefore apply a timeout to the result.
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or

@@ -96,8 +96,10 @@ public final class StoredEntities {
    * maintain) that were derived from the entity.
    *
    * <p>Existing projections still receive the deleted events that they have not processed yet, for
-   * at most half of {@code erase-within}. A projection that starts later without an initial offset,
-   * or a later {@linkplain ProjectionAdmin#rebuild rebuild} of a view, ignores the entity.
+   * at most half of {@code erase-within}. A projection that is created later, or a later
+   * {@linkplain ProjectionAdmin#rebuild rebuild} of a view, ignores the entity. The exception is a
+   * projection with an initial offset, which continues earlier work. For such a projection, removed
+   * events after that offset count as missed.
    *
    * @return a stage that completes with true if the entity existed. It fails with {@link
    *     Overloaded} if the entity keeps being written concurrently
@@ -116,8 +118,8 @@ public final class StoredEntities {
    *
    * <p>If the projection of a view may have passed one of the entity's events without processing
    * it, for example because it skipped the event after a failure, the handler may not have deleted
-   * the entity's rows. In that case the call waits until the view is {@linkplain
-   * ProjectionAdmin#rebuild rebuilt}.
+   * the entity's rows. In that case the call waits until you have {@linkplain
+   * ProjectionAdmin#rebuild rebuilt} the view. It does not start the rebuild itself.
    *
    * @param timeout the maximum time for waiting and erasing together. The erasure may take as long
    *     as rewriting the whole store

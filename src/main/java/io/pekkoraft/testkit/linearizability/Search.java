@@ -16,18 +16,18 @@ import java.util.TreeSet;
  * and may or may not have taken effect. The search is best-first: it prefers long prefixes, and
  * prefixes that contain few unknown operations.
  *
- * <p>Two prefixes with the same remaining operations and the same state have the same {@link
- * Prefix.MemoKey}, and normally only one of the two needs to be extended (Lowe's memoization).
- * However, the two prefixes may contain different unknown operations, and each such operation can
- * be used only once. A prefix is therefore dropped only if it contains all the unknown operations
- * of an earlier prefix with the same memo key, because that earlier prefix can then be extended in
- * every way in which the dropped one could.
+ * <p>Two prefixes have the same {@link Prefix.MemoKey} if they contain the same operations with a
+ * known result, and lead to the same state. Normally only one of the two needs to be extended
+ * (Lowe's memoization). However, the two prefixes may contain different unknown operations, and
+ * each such operation can be used only once. A prefix is therefore dropped only if it contains all
+ * the unknown operations of an earlier prefix with the same memo key, because that earlier prefix
+ * can then be extended in every way in which the dropped one could.
  */
 final class Search<S> {
   /**
    * The amount by which each operation with an unknown outcome lowers the score of a prefix. Each
    * operation with a known result raises the score by one, and the prefix with the highest score is
-   * extended first.
+   * extended first. The value is a heuristic, which affects only the order of the search.
    */
   private static final int UNKNOWN_PENALTY = 8;
 
@@ -78,8 +78,8 @@ final class Search<S> {
   }
 
   /**
-   * Creates a search that starts from the empty prefix. Queries with an unknown outcome are
-   * ignored, because they have neither an effect nor a result to check.
+   * Creates a search that starts from the empty prefix. Reads with an unknown outcome are ignored,
+   * because they have neither an effect nor a result to check.
    *
    * @param operations the operations to linearize, in the order of their calls
    */
@@ -136,7 +136,8 @@ final class Search<S> {
   /**
    * Returns the complete linearization if the search has {@link #found} one. Otherwise returns the
    * prefix that explains the longest part of the history. That is the prefix with the latest {@link
-   * Prefix#deadline}, the earliest return of an operation that the prefix does not contain.
+   * Prefix#deadline}. The deadline is the earliest return among the operations with a known result
+   * that the prefix does not contain yet.
    */
   Prefix<S> furthest() {
     return furthest;

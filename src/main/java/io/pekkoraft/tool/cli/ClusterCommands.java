@@ -29,8 +29,10 @@ final class ClusterCommands {
 
   /**
    * Returns the status of the cluster, or empty if the node reports no cluster status or at most
-   * one Raft group. If the node reports a status, the warnings that concern neither a single peer
-   * nor the archive (the continuous backup) are printed, regardless of the number of groups.
+   * one Raft group.
+   *
+   * <p>This method also prints the warnings in the status, even if there is only one group. It
+   * omits the warnings about a single peer and those about the archive (the continuous backup).
    */
   static Optional<ClusterStatus> fetchIfSeveralGroups(CtlCommand ctl, Endpoints endpoints) {
     var response = endpoints.get(PATH, ClusterStatus.class);

@@ -125,7 +125,8 @@ final class DirectoryRecovery {
    * {@code data} before it runs {@link QuorumRecoveryOption#change()}, which edits the files,
    * because {@code data} holds the lock of the directory.
    *
-   * @param output the command through which any damage that prevents a recovery is printed
+   * @param output the command on whose output {@code report} is printed if damage prevents the
+   *     recovery
    * @throws CommandException if the selected recovery is not possible for this directory
    */
   QuorumRecoveryOption plan(ReadOnlyDataDir data, Report report, CliCommand output) {

@@ -190,8 +190,8 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the manifest of a command, followed by its CBOR content as JSON. A command of {@link
-   * ReplicaSerializer} is instead decoded and shown with {@code toString}.
+   * Returns the manifest of a command, followed by its CBOR content as JSON. A command that was
+   * serialized by {@link ReplicaSerializer} is instead decoded and shown with {@code toString}.
    */
   private static String commandAsText(Bytes command) throws IOException {
     var parts = PekkoCommandCodec.Parts.of(command);

@@ -28,6 +28,12 @@ import picocli.CommandLine.Parameters;
  * The {@code ctl erase} command, which starts an erasure and waits for it. A deletion only hides
  * data from readers, whereas an erasure removes the deleted payloads from the files of all nodes.
  * If an entity is given, the command deletes that entity first.
+ *
+ * <p>A <em>view</em> is a set of tables in the event store that a projection fills. A view may
+ * still have rows of the deleted data if it has <em>skipped</em> a deleted event (it was told not
+ * to process the event) or <em>missed</em> one (the event was removed before the view read it).
+ * Without {@code --force}, the erasure waits as long as there is such a view, and reports the
+ * remedies to the operator.
  */
 @Command(
     name = "erase",

@@ -77,8 +77,8 @@ final class JournalVerifier {
    * Checks the log as a whole, and returns the summary. This method must be called only once, after
    * the last event has been applied.
    *
-   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
-   *     has detected no loss (see {@link PeerPersistence#factory})
+   * @param journalLoss a number that identifies the last loss of acknowledged writes that the
+   *     journal has detected, or 0 if it has detected no loss (see {@link PeerPersistence#factory})
    * @throws IllegalStateException if the beginning of the log is missing, if the terms of the
    *     entries decrease (§5.3), or if an entry has a later term than the peer's current term
    */

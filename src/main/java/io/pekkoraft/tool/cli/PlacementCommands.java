@@ -275,9 +275,9 @@ final class PlacementCommands {
 
     /**
      * Estimates the number of replicas that are left to move. The estimate considers only the nodes
-     * that are reachable and can take replicas, and sums the replicas that each of them holds in
-     * excess of their average. The result is at least 1 until the cluster reports that the
-     * placement is balanced, and 0 after that.
+     * that are reachable and can take replicas. It computes the average number of replicas on these
+     * nodes, and adds up by how much each node exceeds that average. The result is at least 1 until
+     * the cluster reports that the placement is balanced, and 0 after that.
      */
     private static int estimateReplicasLeft(PlacementStatus placement) {
       if (placement.balanced()) {

@@ -34,8 +34,8 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   private record Snapshot(Path file, SnapshotMeta meta) {}
 
   /**
-   * Reads the usable data of each peer that has journal events or a snapshot directory. No file is
-   * changed.
+   * Reads the usable data of each peer that has journal events (the stored changes of its Raft log
+   * and state) or a snapshot directory. No file is changed.
    */
   static List<SalvagedPeer> readAll(ReadOnlyDataDir data) {
     try {

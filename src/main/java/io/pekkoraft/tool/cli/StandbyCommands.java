@@ -45,10 +45,10 @@ import picocli.CommandLine.TypeConversionException;
  * The standby serves no requests until {@code backup promote} turns it into a new cluster. The
  * command {@code backup standby} shows the standby's status.
  *
- * <p>A node of a standby is the job that maintains one of these directories (see {@link Standby}).
- * The nodes coordinate through files in a shared location, which by default is the archive itself.
- * The same mechanism lets several machines each restore their own data directory with {@code backup
- * restore --nodes}.
+ * <p>Each directory is maintained by its own {@link Standby} job, which is called a node of the
+ * standby. The nodes coordinate through files in a shared location, which by default is the archive
+ * itself. A one-time restore with {@code backup restore --nodes} uses the same jobs and files, so
+ * that several machines can each restore their own data directory.
  */
 final class StandbyCommands {
   private StandbyCommands() {}

@@ -81,8 +81,8 @@ final class SalesLedger {
   }
 
   /**
-   * Returns true if each of {@link Customers#SHOWS} has confirmed a sale that was requested after
-   * the given time.
+   * Returns true if, for each of the {@link Customers#SHOWS}, the ledger has recorded a sale that
+   * was requested after the given time.
    */
   synchronized boolean allShowsSoldAfter(long time) {
     return Customers.SHOWS.stream()

@@ -71,8 +71,9 @@ final class TicketOfficeNodes {
   private void addSlot(String id) {
     var address =
         new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
-    // The web console of node nX prefers the demo's HTTP port plus X, so that its URL stays the
-    // same when the node restarts. If the demo's port is 0, the console takes any free port.
+    // The web console of node nX uses the demo's HTTP port plus X, so that its URL stays the same
+    // when the node restarts. If that port is in use, or the demo's port is 0, the console takes
+    // any free port.
     var demoPort = config.getInt("pekko-raft.demo.port");
     var adminPort = demoPort == 0 ? 0 : demoPort + 1 + IDS.indexOf(id);
     slots.put(id, new NodeSlot(id, address, adminPort, data.resolve(id)));

@@ -106,9 +106,10 @@ public sealed interface EntityItem {
    * Records that the events up to and including {@code sequenceNr} have been deleted, and that
    * their sequence numbers must not be reused.
    *
-   * <p>The item has a narrower meaning if it follows an event of the same id that still exists. It
-   * then states only that the source has marked the single event {@code sequenceNr} as deleted, and
-   * the earlier events remain (see {@link SourceRow}).
+   * <p>A source may also have marked a single event as deleted while earlier events of the same id
+   * still exist. It then yields this item after those events. In that position, the item states
+   * only that the event {@code sequenceNr} is deleted, and the earlier events remain (see {@link
+   * SourceRow}).
    */
   record Deletion(long sequenceNr) implements EntityItem {
     /**
@@ -129,9 +130,12 @@ public sealed interface EntityItem {
   /**
    * The head record of an entity, which states how far the entity's events have been deleted. The
    * only source of a migration that yields this item is an export file (written by {@code ctl
-   * export}), and the item precedes the entity's events. The offset of the item's {@link SourceRow}
-   * is the offset at which the query for persistence ids lists the entity, or 0 to use the offset
-   * of the entity's first imported event.
+   * export}), and the item precedes the entity's events.
+   *
+   * <p>A migration copies each item in a {@link SourceRow}, which adds the persistence id and an
+   * offset (a position in the results of queries). For a head record, this is the offset at which
+   * the query for persistence ids lists the entity. The value 0 stands for the offset of the
+   * entity's first imported event.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was

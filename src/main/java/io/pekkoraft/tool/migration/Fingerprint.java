@@ -36,8 +36,8 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
    * @param count the number of rows, excluding {@link EntityItem.Deletion} and {@link
    *     EntityItem.Head} rows, which only record which sequence numbers have been deleted
    * @param hash the sum of the rows' hashes, to which the hashes of later rows can be added
-   * @param maxBytes the size of the largest row, from which a source decides how many rows it can
-   *     fetch at once
+   * @param maxBytes the size of the largest row. The import uses it to decide how many rows to
+   *     fetch from the other journal at once
    */
   public record Rows(long last, long count, long hash, long maxBytes) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);

@@ -14,9 +14,10 @@ import java.util.function.Predicate;
  * that changes when the rows change. Each pair is emitted as an {@link IdChange}, from which {@link
  * ImportPlan} decides what to copy.
  *
- * <p>Looking up each id on disk would lengthen the final run of the import, during which the
- * application is stopped. Because both sides are sorted by id, this class performs a merge join
- * instead, which reads each side once.
+ * <p>An import can be run repeatedly, and each run copies what has changed. The application is
+ * stopped during the final run, and looking up each id on disk would lengthen that downtime.
+ * Because both sides are sorted by id, this class performs a merge join instead, which reads each
+ * side once.
  */
 final class FingerprintJoin {
   private final Iterator<OfId> target;

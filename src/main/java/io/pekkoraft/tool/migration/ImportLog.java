@@ -11,23 +11,25 @@ import java.util.UUID;
  * changes. The log is stored on the disk of the node that performs the copy. If the log of an
  * unfinished import is lost, everything is copied again.
  *
- * <p>The log describes one particular target in one particular state, and would be wrong for an
- * event store that has since been replaced or written to. To detect this case, an unfinished import
- * stores a random identifier, the <em>mark</em>, both in the log and in the event store. A finished
- * import removes the mark from the event store, and instead records in the log the offset of the
- * last write in each of the store's Raft groups. The log is valid only while the mark or these
- * offsets match, or in the case that {@code isEndInDoubt} describes.
+ * <p>The log describes one particular target in one particular state, and would be wrong for a
+ * target that has since been replaced or written to. To detect this case, an unfinished import
+ * stores a random identifier, the <em>mark</em>, both in the log and in the target. A finished
+ * import has no mark in the target. Instead, the log records the offset of the last write in each
+ * of the target's Raft groups. The log is valid while the mark or these offsets match.
+ *
+ * <p>A run finishes in three steps: it records the offsets, removes the mark, and records the
+ * offsets again, because the removal is itself a write. If the run is killed before the third step,
+ * neither the mark nor the offsets match. The next run still uses the log if the removal may have
+ * been the only write since the first step. It cannot rule out that an application has written too,
+ * so it fails if it would have to change the data of any persistence id.
  *
  * @param store the durable tables that contain the log
- * @param mark the identifier of this import, which the event store contains while the import is
+ * @param mark the identifier of this import, which the target contains while the import is
  *     unfinished (see {@link RaftStorage#mark})
  * @param source the {@link MigrationSource#identity} of the journal that is being copied
  * @param server the {@link MigrationSource#server} from which the current run reads
- * @param isEndInDoubt true if the previous run appears to have been killed immediately after it
- *     removed the mark. A run records the offsets both before and after that removal, so the store
- *     then has a write that is newer than the recorded offsets. That write is probably the removal
- *     of the mark, but it could also have come from an application, so the current run must not
- *     change the data of any persistence id
+ * @param isEndInDoubt true if the previous run appears to have been killed after it removed the
+ *     mark, but before it recorded the offsets again
  */
 record ImportLog(
     DiskTables store, String mark, String source, String server, boolean isEndInDoubt) {

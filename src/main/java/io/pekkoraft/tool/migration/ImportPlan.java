@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 final class ImportPlan {
   /**
    * The maximum number of persistence ids for which the second step of planning reads the source in
-   * one query. That step holds no rows in memory, so this limit can be higher than the number of
-   * ids that {@link JournalImport} copies together.
+   * one query. {@link JournalImport} copies fewer ids together, because copying holds their rows in
+   * memory, whereas planning does not.
    */
   private static final int IDS_PER_CHECK = 512;
 

@@ -157,9 +157,10 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * Durably removes the ids that this run will change from the import log, before the first write
-   * to these ids. If the run is killed, it is unknown which rows the target has for them. The next
-   * run then removes them from the target, as it does with every id that is not in the log.
+   * Updates the import log durably so that it no longer contains the ids that this run will change.
+   * This must happen before the first write to these ids, because a killed run leaves it unknown
+   * which of their rows the target has. The next run then removes these ids from the target, as it
+   * does with every id that is not in the log.
    */
   private void forgetIdsThatWillChange() {
     var copied = log.copied();
@@ -237,12 +238,12 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
-          // Record the target's last offsets in the import log both before and after the mark is
-          // removed. Without the mark, a later run accepts the target only if these offsets show
-          // that no application has written to it. The removal is itself a write, and changes the
-          // offsets. If the process is killed right after it, the offsets that were saved before
-          // let the next run recognize that the removal may have been the only write (see
-          // ImportLog.isEndInDoubt).
+          // Record the offset of the last write in each of the target's Raft groups, both before
+          // and after removing the mark. Without the mark, a later run accepts the target only if
+          // these offsets show that no application has written to it. Removing the mark is itself a
+          // write, and changes the offsets. If the process is killed right after that write, the
+          // next run can tell from the offsets saved before it that this may have been the only
+          // write (see ImportLog.isEndInDoubt).
           log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());
@@ -251,9 +252,10 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * Verifies that the source and the target are equal, without reading the copied rows again. Each
-   * write has already been read back and compared. It therefore suffices that the target contains
-   * exactly the ids in the import log, and that the source still has the rows that the plan saw.
+   * Verifies that the source and the target are equal, without reading the copied rows again.
+   * {@link RaftStorage} has already read back and compared each row when it wrote the row. It
+   * therefore suffices that the target contains exactly the ids in the import log, and that the
+   * source still has the rows that the plan saw.
    */
   private void requireEqual() {
     var foreign = "Another process has changed the target during the copy.";

@@ -95,7 +95,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath(METRICS_CLASS)
               // Omit the settings of the archive (the continuous backup), so that this node does
               // not back up an unfinished copy. A restore would mistake such a backup for complete
-              // data.
+              // data. The query plugin also keeps its default settings.
               .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
@@ -122,7 +122,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
    * @return a description of the nodes and of this node's data directory, to show to the operator
    * @throws IllegalStateException if a node is still missing after {@code
    *     pekko-raft.persistence.timeout}. Such a node might be running the application, or might
-   *     later start it on an unfinished copy
+   *     later start the application on an unfinished copy
    */
   public String awaitAllNodes() throws InterruptedException {
     var config = system.settings().config();

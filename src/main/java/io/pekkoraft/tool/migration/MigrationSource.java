@@ -16,15 +16,19 @@ public interface MigrationSource extends AutoCloseable {
   String identity();
 
   /**
-   * Returns a description of the database server, which distinguishes the servers of two tenants
-   * whose tables have the same {@link #identity}. The server may change between runs until the
-   * import has finished, for example from a standby to the primary.
+   * Returns a description of the database server. The server may change between the runs of an
+   * unfinished import, for example from a standby to the primary. Once the import has finished, a
+   * further run into the same target is rejected if it reads from a different server. That server
+   * may belong to another tenant whose tables have the same {@link #identity}.
    */
   default String server() {
     return "";
   }
 
-  /** Starts a run, and returns the index through which that run reads the source. */
+  /**
+   * Starts a run, and returns the object with which that run lists the source's persistence ids and
+   * reads their rows.
+   */
   SourceIndex index(ScanContext scan);
 
   /**

@@ -30,9 +30,9 @@ public record PassRunner(Progress progress) {
   private static final int THREADS = 16;
 
   /**
-   * The number of rows per id from which the row limit of a chunk is derived. A chunk ends when it
-   * has the maximum number of ids, or this many rows for each of those ids. For example, a chunk of
-   * at most 64 ids also ends when its ids have 2048 rows in total.
+   * The average number of rows per id that a chunk is sized for. A chunk ends when it has the
+   * maximum number of ids, or when its rows reach that maximum times this value. For example, a
+   * chunk of at most 64 ids also ends when its ids have 2048 rows in total.
    */
   private static final int ROWS_PER_ID = 32;
 

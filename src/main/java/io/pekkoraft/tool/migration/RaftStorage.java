@@ -68,15 +68,17 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>The journal plugin is unsuitable for a migration, because it would need the application's
  * classes and would assign new offsets (the positions of writes in queries). This class therefore
- * sends the event store's own requests, with serialized payloads. It reads back each row that it
- * writes. A {@link JournalImport}, which copies another journal in several runs, therefore does not
- * have to compare all data in its final run, during which the application is stopped.
+ * sends the event store's own requests, with serialized payloads.
  *
- * <p>This class also maintains the <em>mark</em> that identifies an unfinished import. An
- * application that started on a partial copy would recover its entities without their latest
- * events. The mark is stored in the event store. {@link #guardDirectory} reflects it in a marker
- * file in the node's data directory, and the application does not start on a directory with that
- * file.
+ * <p>Each row is verified when it is written, by reading it back. This shortens the downtime of a
+ * {@link JournalImport}, which copies another journal in several runs. Its final run, during which
+ * the application is stopped, does not have to verify the rows of the earlier runs again.
+ *
+ * <p>This class also maintains the <em>mark</em>, a string that is stored in the event store while
+ * an import is unfinished and that identifies this import. An application that started on a partial
+ * copy would recover its entities without their latest events. {@link #guardDirectory} therefore
+ * reflects the mark in a marker file in the node's data directory, and the application does not
+ * start on a directory with that file.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;

@@ -34,9 +34,10 @@ public interface RowSource extends MigrationSource {
 
   /**
    * Returns true if the rows come from an event store of this library. The persistence ids are then
-   * qualified with their namespaces (which separate tenants), and the offsets may exceed 2^53. The
-   * event store reserves the offsets below 2^53 for rows from other journals, and assigns its own
-   * offsets above that limit.
+   * qualified with their namespaces (which separate tenants), and the offsets (the positions of the
+   * rows in the order of all writes) may exceed 2^53. The event store reserves the offsets below
+   * 2^53 for rows from other journals, and assigns its own offsets above that limit, so that the
+   * two kinds never collide.
    */
   default boolean hasNativeOffsets() {
     return false;

@@ -19,12 +19,14 @@ import java.util.function.BiConsumer;
  * Lets a {@link JournalImport}, which copies another journal into the event store, read a {@link
  * RowSource} by persistence id, although such a source can only list all its rows, in any order.
  *
- * <p>The scan writes each row to a table on disk that is sorted by persistence id, part (events,
- * snapshots or durable state) and sequence number. A single pass over this table then sees each row
- * next to its neighbors, which is enough to check the {@link RowRules} and to compute the {@link
- * Fingerprint}s, the summaries with which the import detects changed ids. The copy reads from the
- * same table, so it stores exactly the rows that were checked. The cost is disk space for a second
- * copy of the data.
+ * <p>{@link #scan} writes each row to a table on disk that is sorted by persistence id, part
+ * (events, snapshots or durable state) and sequence number. A single pass over this table then sees
+ * each row next to its neighbors, which is enough to check the {@link RowRules} and to compute the
+ * {@link Fingerprint}s. A fingerprint summarizes the rows of one persistence id, so that a repeated
+ * import can tell whether they have changed since its previous run.
+ *
+ * <p>The import then copies the rows with {@link #read}, which uses the same table, so it stores
+ * exactly the rows that were checked. The cost is disk space for a second copy of the data.
  */
 final class RowSpool implements SourceIndex {
   private final RowSource source;
@@ -107,8 +109,9 @@ final class RowSpool implements SourceIndex {
 
   /**
    * Validates one row, and reports any problem to the {@link SourceFindings}. The scan calls this
-   * method in sorted order for each row that will be copied, except for {@link EntityItem.Head}
-   * rows.
+   * method in sorted order for each row that will be copied. The exception is an {@link
+   * EntityItem.Head} row, which has no payload and only records how far an entity's events have
+   * been deleted.
    *
    * @param successor the next row of the same persistence id and part, if there is one
    */

@@ -5,12 +5,12 @@ package io.pekkoraft.tool.migration;
  * and its offset.
  *
  * @param id the persistence id. It is qualified with its namespace (the name that separates one
- *     tenant from the others) only if the target covers {@link RaftStorage#ofAllNamespaces all
- *     namespaces}
+ *     tenant from the others) only if the migration writes to {@link RaftStorage#ofAllNamespaces
+ *     all namespaces}
  * @param item the content of the row. An {@link EntityItem.Deletion} stands for an event that is
- *     marked as deleted. If the deletion precedes the id's first event, it prevents the sequence
- *     numbers up to its own from being reused. If it is between two events, it is only a gap in the
- *     sequence numbers
+ *     marked as deleted. If the deletion precedes the id's first event, the sequence numbers up to
+ *     that of the deleted event cannot be reused. If the deletion is between two events, it is only
+ *     a gap in the sequence numbers
  * @param offset the row's position in queries, starting at 1. A snapshot needs no offset, and
  *     usually has 0. Within a namespace, no two events or deletions may have the same offset, and
  *     neither may two durable states. The offsets of an id's events must ascend, unless the

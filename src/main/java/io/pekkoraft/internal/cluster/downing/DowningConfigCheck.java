@@ -28,9 +28,9 @@ public final class DowningConfigCheck {
       "pekko.management.cluster.bootstrap.join-decider.class";
 
   /**
-   * The shortest interval of a periodic task of Pekko Cluster or Cluster Sharding that causes a
-   * warning. The library's configuration file sets shorter intervals, because long intervals delay
-   * each failover.
+   * A periodic task of Pekko Cluster or Cluster Sharding causes a warning if its interval is at
+   * least this long, because long intervals delay each failover. The library's configuration file
+   * sets shorter intervals.
    */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
 

@@ -111,8 +111,8 @@ final class ClockExchange {
 
   /**
    * Determines the time sources from the placement table, which lists the data directories of all
-   * nodes, and requests the time from each source. A node counts as one source, even if the table
-   * lists both its old and its new data directory.
+   * nodes, and requests the time from each source. A node counts as one source even if the table
+   * lists two data directories for it, as can happen after its disk was replaced.
    */
   private void askSources(PlacementTable table, Optional<Integer> ownDataDir) {
     var others = new HashMap<String, Optional<Address>>();
@@ -135,9 +135,11 @@ final class ClockExchange {
   /**
    * Returns true if the node of {@code dataDir} has stopped and holds no replicas, as is typical
    * for a finished batch job. Such a node no longer counts as a time source, because three finished
-   * jobs beside three running nodes would otherwise leave no majority. A node that this node has
-   * never seen still counts, because otherwise the first nodes to start could agree on a wrong
-   * time.
+   * jobs beside three running nodes would otherwise leave no majority.
+   *
+   * <p>The result is false for a node that this node has never seen, so that node remains a time
+   * source. Otherwise, the first few nodes to start would form a majority on their own, and could
+   * agree on a wrong time.
    */
   private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
     var node = placement.roster().get(table.dataDirs().get(dataDir).node());

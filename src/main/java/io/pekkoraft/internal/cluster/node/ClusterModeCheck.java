@@ -81,10 +81,11 @@ final class ClusterModeCheck {
   /**
    * Rejects the configuration if it makes this JVM a cluster node, but the node has no seed nodes,
    * no Cluster Bootstrap and no saved placement table with which to find the cluster. (The
-   * placement table lists the cluster's nodes and the replicas that they hold.) The check cannot
-   * detect that an application will join in its code. It therefore applies only if the actor
-   * provider comes from the library's configuration file, and an application that joins in its code
-   * must set the provider itself.
+   * placement table lists the cluster's nodes and the replicas that they hold.)
+   *
+   * <p>The check cannot detect that an application will join in its code. It therefore applies only
+   * if the actor provider was set by the library's {@code pekko-raft-cluster.conf}. An application
+   * that joins in its code must set the provider itself.
    */
   private static void requireWayToJoin(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -37,11 +37,11 @@ public final class RejoinGuard {
     }
     var cluster = PekkoCluster.of(system, "");
     if (restrictsFirstSeed(system)) {
-      // Wait until Pekko has created the actor for its own join attempt, which FirstSeedMailbox
+      // Block until Pekko has created the actor for its own join attempt, which FirstSeedMailbox
       // keeps idle. The join below then replaces that actor. The order matters: Pekko appends a
       // counter to the names of its join actors, and the configuration assigns the mailbox only to
       // "firstSeedNodeProcess-1". If Pekko's own join ran second, its actor would have another
-      // name.
+      // name, and would not be kept idle.
       MailboxHooks.require(
           classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());

@@ -32,14 +32,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * chooses.
  *
  * <p>{@link #init} does not create a group by itself. It only registers the machine on this node,
- * which then reports the machine to the other nodes. When enough nodes have reported it, the {@link
- * MachinePlanner} bootstraps the group and assigns its replicas to nodes.
+ * which then reports the machine to the other nodes. When as many nodes have reported it as the
+ * group needs replicas, the {@link MachinePlanner} bootstraps the group and assigns its replicas to
+ * nodes.
  */
 final class ClusterMachineGroups implements MachineGroups {
   /**
-   * How long after its start a node stays not ready while it holds a replica whose state machine
-   * the application has not initialized. Without this limit, an application release that no longer
-   * uses the state machine would never become ready, and its rollout would stall.
+   * How long after its start a node fails its readiness check because it holds a replica whose
+   * state machine the application has not initialized. Without this limit, an application release
+   * that no longer uses the state machine would never become ready, and its rollout would stall.
    */
   private static final Duration INIT_PATIENCE = Duration.ofMinutes(1);
 
@@ -109,9 +110,10 @@ final class ClusterMachineGroups implements MachineGroups {
   }
 
   /**
-   * Returns the latest reports (the descriptions of themselves that the nodes gossip) of this node
-   * and of the reachable nodes that share its placement table. That table records which nodes hold
-   * the replicas of each group.
+   * Returns the latest reports of this node and of the other reachable nodes. A report is the
+   * description of itself that a node gossips. A node is included only if it has some version of
+   * the same placement table as this node. That table records which nodes hold the replicas of each
+   * group. This excludes nodes that have no table yet, or that have the table of another cluster.
    */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());
@@ -145,8 +147,8 @@ final class ClusterMachineGroups implements MachineGroups {
    * Returns a problem for each machine group that accepts requests, has a replica on this node, and
    * whose state machine is initialized on other nodes, but not yet on this node. The replica cannot
    * start without the state machine. The problem keeps this node from being ready, so that a
-   * rolling restart does not stop the group's next replica before this replica has started. The
-   * result is always empty after {@link #INIT_PATIENCE}.
+   * rolling restart does not stop another replica of the group before this replica has started. The
+   * result is always empty once the node has run for {@link #INIT_PATIENCE}.
    */
   @Override
   public List<Problem> readinessProblems() {

@@ -47,6 +47,11 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalMachineGroups implements MachineGroups {
   private static final Logger LOG = LoggerFactory.getLogger(LocalMachineGroups.class);
+
+  /**
+   * The number under which {@link LocalReplicas} runs the replicas. In a cluster, such a number
+   * identifies a node's data directory. Here there is only one directory, so any fixed value works.
+   */
   private static final int DATA_DIR = 1;
 
   private final ActorSystem<?> system;
@@ -81,7 +86,8 @@ final class LocalMachineGroups implements MachineGroups {
 
   /**
    * Returns a stage that completes when {@link #states} contains the groups of the stored placement
-   * table. Call this method before any call of {@link #init} or {@link #delete}.
+   * table. Call this method before any call of {@link #init} or {@link #delete}, because the stage
+   * would otherwise wait for those changes too.
    */
   CompletionStage<?> loaded() {
     return lastChange.get();

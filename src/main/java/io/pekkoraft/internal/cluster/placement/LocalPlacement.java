@@ -93,8 +93,9 @@ public final class LocalPlacement implements Placement {
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     // Until the table has been read, start only the event groups that are certain to exist: group
-    // 0, and those that already have data. If the configured number is higher than the number in
-    // the table, a group started by mistake would leave its data in the node's write-ahead log.
+    // 0, and those that already have data. The configuration may wrongly specify more event groups
+    // than the table records. A surplus group that was started would leave its data in the node's
+    // write-ahead log.
     spawnGroups(setup.groups() == 0 ? 0 : Math.max(1, groupsInJournal()));
     var stored =
         StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
@@ -154,7 +155,8 @@ public final class LocalPlacement implements Placement {
    *
    * <p>The method reads before it writes, although the placement group would ignore another initial
    * table. The ignored command would still stay in the group's log. If its table had a newer format
-   * version, the previous release could not read that log, so a rollback would be impossible.
+   * version, the previous release of this library could not read that log, so the application could
+   * not return to that release.
    */
   private CompletionStage<PlacementTable> readOrStoreTable() {
     return placementGroup

@@ -42,7 +42,7 @@ public interface MachineGroups {
 
   /**
    * Returns the names of the groups that accept requests and so may have data. A new group is
-   * omitted until it has acquired all its replicas.
+   * omitted until it has reached its full number of replicas.
    */
   default List<String> serving() {
     var states = states();

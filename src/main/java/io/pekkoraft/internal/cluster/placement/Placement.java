@@ -157,14 +157,15 @@ public interface Placement {
    * are two possible reasons:
    *
    * <ul>
-   *   <li>The node has loaded its table from disk, and the oldest reachable member with a data
-   *       directory has not yet reported a table with the same id. The Pekko Cluster may therefore
-   *       belong to another event store.
-   *   <li>The placement table records neither this node nor its data directory yet. If all recorded
-   *       members of the Pekko Cluster become unreachable, another node forms a new cluster, but
-   *       first waits until the nodes that the table records must have stopped (see {@code
-   *       FoundingRules}). It would not wait for this node, so an entity could run in both
-   *       clusters.
+   *   <li>The Pekko Cluster may belong to another event store. Each independently created placement
+   *       table has its own id. This node has loaded its table from disk, and the oldest reachable
+   *       member with a data directory has not yet reported a table with the same id.
+   *   <li>The placement table records neither this node nor its data directory yet. If a quorum of
+   *       the placement group loses contact with all members that the table records, it lets one
+   *       node form a new Pekko Cluster. That node first waits until the recorded nodes have
+   *       stopped, which each of them does when it can no longer renew its lease with the placement
+   *       group (see {@code FoundingRules}). It would not wait for an unrecorded node, so an entity
+   *       could run in both clusters.
    * </ul>
    */
   default boolean isInUnverifiedCluster() {

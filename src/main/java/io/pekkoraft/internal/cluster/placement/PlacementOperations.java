@@ -78,8 +78,8 @@ public final class PlacementOperations {
   }
 
   /**
-   * Returns the state of all data directories and replica moves, based on what the nodes have last
-   * reported about themselves.
+   * Returns the state of all data directories (the storage of one node each) and replica moves,
+   * based on what the nodes have last reported about themselves.
    *
    * @throws IllegalStateException if this node has no placement table yet
    */
@@ -220,8 +220,9 @@ public final class PlacementOperations {
    *
    * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node, or if its data
-   *     directory is lost
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or if the table
+   *     marks its data directory as lost, for example because the node has not responded for too
+   *     long
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placementGroup
@@ -257,9 +258,9 @@ public final class PlacementOperations {
 
   /**
    * Commits an eviction, which removes one incarnation (one run) of a node from the cluster.
-   * Evictions are numbered consecutively. If another eviction has been committed with the number of
-   * this eviction, the decision is outdated: the table stays unchanged, and the result still
-   * completes normally.
+   * Evictions are numbered consecutively, and the caller proposes the next number. If another
+   * eviction has already taken that number, the caller's decision is outdated: the table stays
+   * unchanged, and the result still completes normally.
    */
   public CompletionStage<Done> evict(Eviction eviction) {
     return placementGroup

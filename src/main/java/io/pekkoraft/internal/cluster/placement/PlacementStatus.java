@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param replicasToChange the total number of replicas that still have to be added or removed until
  *     each group has its intended number
  * @param configuredReplicas the value of {@code pekko-raft.placement.replicas} on the reporting
- *     node. That setting has no effect on an existing cluster
+ *     node. That setting applies only when the cluster starts for the first time, so it may differ
+ *     from {@code replicas}
  * @param groups the number of event groups (the Raft groups that store the event store's entities),
  *     which is fixed while the store runs
  * @param dataDirs the data directories of all nodes, sorted by node name
@@ -22,7 +23,7 @@ import java.util.Optional;
  * @param balanced true if no further replica moves or leadership transfers are needed
  * @param withoutQuorum the names of the groups that have no leader and no quorum among the
  *     reachable nodes. The list is empty during the first 5 seconds after the reporting node has
- *     started
+ *     started, because the other nodes may not have had time to respond
  */
 public record PlacementStatus(
     long version,

@@ -12,11 +12,11 @@ import java.util.function.Predicate;
  * Having a known leader is not sufficient, because a node may still receive the leader's messages
  * although it cannot send any messages itself.
  *
- * <p>A node stays ready if it can reach a quorum of at least one event group, and a majority of all
- * data directories that hold replicas of event groups. If every group needed a quorum, a single
- * group without a quorum would remove all nodes from the load balancer, and so make the healthy
- * groups unavailable too. A node that can reach a quorum of every event group always passes the
- * check.
+ * <p>A node is ready if it can reach a quorum of every event group. If that were required, however,
+ * a single group without a quorum would remove all nodes from the load balancer, and so make the
+ * healthy groups unavailable too. A node is therefore also ready if it can reach both a quorum of
+ * at least one event group, and a majority of all data directories that hold replicas of event
+ * groups. The second condition excludes the nodes on the minority side of a network partition.
  *
  * <p>An event group is a Raft group that stores a share of the event store's entities, and a
  * machine group is a Raft group that runs a state machine of the application. The placement group
@@ -46,8 +46,10 @@ final class QuorumCondition {
 
   /**
    * Returns the readiness problem of a node in a cluster without event groups, or empty if the node
-   * can reach a quorum of the placement group. Machine groups are not checked, because a machine
-   * group also has no quorum during a normal rollout that adds or removes its state machine.
+   * can reach a quorum of the placement group.
+   *
+   * <p>Machine groups are not checked. While a rolling deployment adds or removes a state machine,
+   * only some nodes run it, so its group may have no quorum. That must not stop the deployment.
    */
   static Optional<Problem> problemOfPlacementGroup(
       List<PeerId> voters, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {

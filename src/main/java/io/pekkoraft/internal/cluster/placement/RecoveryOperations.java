@@ -85,8 +85,9 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Returns the numbers of the data directories that are unreachable both from this node and from
-   * every node with a data directory that this node can reach.
+   * Returns the numbers of the data directories that this node cannot reach. A directory is left
+   * out if another node, which runs on a reachable data directory, reports that it can reach the
+   * directory.
    */
   private SortedSet<Integer> absentDataDirs(PlacementTable table) {
     var absent = new TreeSet<>(table.dataDirs().keySet());
@@ -167,10 +168,10 @@ public final class RecoveryOperations {
    * gossip.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // Reject the plan if a reachable node has a newer table. The recovered table would supersede
-    // that table because of SKIPPED_VERSIONS. The newer table may already list groups or group ids
-    // that this node does not know, for example from another recovery, and the nodes would then
-    // delete the replicas of those groups.
+    // Reject the plan if a reachable node has a newer table, because the recovered table would
+    // supersede that table (see SKIPPED_VERSIONS). The newer table may list groups that this node
+    // does not know, such as a group that another recovery has re-created under the same name. The
+    // nodes would then delete the replicas of those groups.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -211,9 +212,14 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Asks all remaining nodes for their {@link OutdatedReplicas} of each group whose last recovery
-   * chose a founding member (the surviving replica from which the group continued) that is now
-   * lost. Returns the statuses of these replicas by group name.
+   * Asks all remaining nodes for their {@linkplain OutdatedReplicas outdated replicas}, and returns
+   * the statuses of these replicas by group name.
+   *
+   * <p>A recovery continues a group from one surviving replica, the founding member. The other
+   * surviving replicas become outdated: they are stopped, but stay on disk until the recovered
+   * group has a leader. If the founding member is lost too, they may be the last copies of the
+   * data. This method therefore asks only about the groups whose last recovery chose a founding
+   * member that is now lost.
    */
   private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
       PlacementTable table, Set<Integer> lost) {

@@ -28,8 +28,9 @@ public record UpgradeStatus(int active, List<Node> nodes) {
 
   /**
    * Builds the status from the latest reports in which the nodes describe themselves. The status
-   * lists the reachable nodes, and also the unreachable nodes that may still return, because the
-   * placement table does not mark their data directories as lost.
+   * lists the reachable nodes, and also the unreachable nodes that may still return. A node may
+   * return unless the placement table, the cluster's record of its nodes and replicas, marks the
+   * node's data directory as lost.
    */
   static UpgradeStatus of(PlacementTable table, NodeDirectory directory) {
     var reports =

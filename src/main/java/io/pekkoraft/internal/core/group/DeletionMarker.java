@@ -37,8 +37,9 @@ record DeletionMarker(String group, ChecksummedFile file) {
    * must ignore the remaining peers of the deleted group. It must also start above the deleted
    * group's terms and log indexes, because applications may use these numbers as fencing tokens.
    *
-   * @param id the id of the deleted group, whose peers may still run on other nodes; {@link
-   *     GroupId#NONE} if the id is unknown, or if no other node can run the group
+   * @param id the id of the deleted group, whose peers may still run on other nodes. It is {@link
+   *     GroupId#NONE} if the id is unknown, or if the whole group ran in this JVM and so has no
+   *     peers elsewhere
    * @param highestNumber the highest term or log index of the deleted group that was stored on this
    *     node. It is 0 in a file that version 0.3.0 wrote
    */

@@ -27,12 +27,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Deletes all data of a plain group from this node. A plain group is a Raft group whose peers the
  * application spawns itself with {@code RaftGroup}.
  *
- * <p>Erasing the peers one by one is not enough, for two reasons. First, after a crash during the
- * deletion, two remaining peers out of three would continue the old group. Second, a founding
- * member (one of the initial peers) of a new group with the same name might contact a node that
- * still runs the old group. The old group would reply that it knows this peer id with a different
- * disk. The member would conclude that it belongs to the old group and has lost its disk, so it
- * would never bootstrap the new group (see {@code GroupFormation}).
+ * <p>Erasing the peers one by one is not enough, for two reasons. First, a node may hold all three
+ * peers of a group and crash after it has erased one. The other two would then continue the old
+ * group. Second, a founding member (one of the initial peers) of a new group with the same name
+ * might contact a node that still runs the old group. The old group remembers the id of each peer's
+ * disk, and would reply that it knows this peer with a different disk id. The member would conclude
+ * that it belongs to the old group and has lost its disk, so it would never bootstrap the new group
+ * (see {@code GroupFormation}).
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
  * starting until all data is erased. Afterwards, the marker provides new founding members with the

@@ -211,8 +211,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       return this;
     }
     var wait = countFailureAndComputeBackoff(peer);
-    // After repeated failures, let ExpectedPeers report the failure to diagnostics for some time
-    // after the restart, so that the peer does not appear healthy between two failures.
+    // ExpectedPeers provides the last failure of each peer to the diagnostics. After repeated
+    // failures, keep reporting the failure for some time after the restart, so that the peer does
+    // not appear healthy between two failures.
     var consecutiveFailures = restarts.get(peer).consecutiveFailures();
     var retention =
         consecutiveFailures > 1

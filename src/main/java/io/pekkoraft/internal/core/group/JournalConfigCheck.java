@@ -64,8 +64,9 @@ final class JournalConfigCheck implements Extension {
    * Warns once that the peers write to disk although the application's default journal is an
    * in-memory journal. The author of a test may expect the peers to stay in memory too.
    *
-   * <p>The peers do not switch to the in-memory journal automatically, because an application that
-   * keeps only snapshots or durable states may use {@code inmem} in production.
+   * <p>The peers do not switch to the in-memory journal automatically, because they could then lose
+   * their logs in production. An application that keeps only snapshots or durable states may use
+   * {@code inmem} there.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");

@@ -85,7 +85,8 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
-   * itself without failing. The value is reported in {@link LeaderActorFailed#lastSuccess}.
+   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}, and helps the
+   * leader decide whether to transfer its leadership to a peer on which the actor has also failed.
    */
   private Term lastSuccess = Term.ZERO;
 

@@ -18,8 +18,9 @@ public abstract class MovableStateMachine<S> extends StateMachine<S> implements 
   public abstract void erase(ActorSystem<?> system, String group, PeerId peer);
 
   /**
-   * Durably assigns the data on disk to a new group. All stored data is kept, even if it includes
-   * the effects of log entries that the surviving peer has not applied. This method blocks.
+   * Durably assigns the data on disk to a new group. The data may be ahead of the surviving peer's
+   * snapshot and log, for example because it was copied from another node. These newer changes are
+   * kept too. This method blocks.
    *
    * @return the initial state of the new group
    */

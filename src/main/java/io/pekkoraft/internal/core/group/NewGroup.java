@@ -104,10 +104,10 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   /**
    * Returns the journal events that move a surviving peer into the new group while keeping its
    * snapshot and log. This method is for callers that do not have the state machine, and therefore
-   * cannot apply the log and write a snapshot. The survivor applies the log itself at its next
-   * start, and then continues at the index {@code newStart}. That index must exceed all terms and
-   * indexes of the former group, because applications may use these numbers as fencing tokens (see
-   * {@link NewStart}).
+   * cannot apply the log and write a snapshot. The survivor applies the log itself the next time it
+   * starts. Its term and its log index then both jump to {@code newStart}. That number must exceed
+   * all terms and indexes of the former group, because applications may use these numbers as
+   * fencing tokens (see {@link NewStart}).
    */
   public List<PeerEvent> fromLog(PeerId survivor, LogIndex newStart) {
     return List.of(

@@ -73,8 +73,9 @@ public final class OfflineNode implements FounderStorage {
   }
 
   /**
-   * Appends events to a peer's journal, and marks the peer as complete. A peer whose journal may
-   * have lost writes is incomplete and does not vote, so the mark lets such a peer vote again.
+   * Appends events to a peer's journal, and marks the peer as complete. A peer is
+   * <em>incomplete</em> if its journal may have lost writes, and it then does not vote. The mark
+   * lets such a peer vote again.
    *
    * @throws UncheckedIOException if the write fails, or is not confirmed in time
    */

@@ -146,10 +146,10 @@ public final class PeerFactory {
             MemoryBudget.get(system),
             // A node can be closed for writes, so that a standby cluster can take over (see
             // WriteGate). The leader of a machine group (a group that ClusterRaft manages) then
-            // rejects all commands. In a group of the event store (the replicated Pekko Persistence
-            // journal), the leader keeps accepting commands. A single actor proposes all commands
-            // of such a group, and that actor rejects the writes of clients itself while it
-            // continues to propose internal commands.
+            // rejects all commands. A group of the event store (the replicated Pekko Persistence
+            // journal) must still accept internal commands, so its leader rejects nothing here.
+            // Instead, the single actor that proposes the commands of such a group rejects the
+            // writes of clients.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
@@ -168,9 +168,10 @@ public final class PeerFactory {
   /**
    * Returns the earlier group of this name that was deleted on this node, or empty if there is no
    * such group. A founding member (one of the group's initial peers) uses the result to ignore the
-   * remaining peers of the deleted group; see {@link GroupDeletion}. The result is also empty for a
-   * peer that is not a founding member, because such a peer may rejoin the deleted group if other
-   * nodes still run it.
+   * remaining peers of the deleted group; see {@link GroupDeletion}.
+   *
+   * <p>The result is always empty for a peer that is not a founding member. The earlier group may
+   * still be running on other nodes, and such a peer is allowed to join it again.
    *
    * @throws IllegalStateException if a deletion of the group was started on this node but has not
    *     finished
@@ -307,8 +308,8 @@ public final class PeerFactory {
 
   /**
    * Checks that {@code group} is a valid name for a plain group (a group whose peers the
-   * application spawns itself), so that the group may be deleted. Also reserves the name for a
-   * plain group, so that this actor system cannot give it to a machine group (a group that {@code
+   * application spawns itself), so that the group may be deleted. Also records the name as that of
+   * a plain group, so that this actor system cannot give it to a machine group (a group that {@code
    * ClusterRaft} places on the nodes).
    *
    * @throws IllegalArgumentException if the name is invalid, is reserved for the event store (this

@@ -86,8 +86,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /**
    * For each group with a running local peer, the id of an earlier group of the same name that was
-   * deleted on this node, or {@link GroupId#NONE}. Only founding members (the initial peers of a
-   * group) report such an id; see {@link PeerNetwork#deletedGroup}.
+   * deleted on this node, or {@link GroupId#NONE}. The id is set only if the local peer is a
+   * founding member (one of the initial peers of a group). While that peer waits to bootstrap the
+   * new group, this node's client requests carry the id, so that a remaining peer of the deleted
+   * group on another node does not answer them.
    */
   private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
 
@@ -526,8 +528,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * Returns the network through which the peer {@code self} exchanges messages with the other peers
    * of its group.
    *
-   * @param deletedGroup the earlier group of this name, if {@code self} is a founding member and
-   *     such a group was deleted on this node
+   * @param deletedGroup an earlier group of the same name that was deleted on this node, and that
+   *     other nodes may still be running. Empty if there is no such group, or if {@code self} is
+   *     not one of its group's initial peers
    */
   PeerNetwork networkOf(String group, PeerId self, Optional<DeletedGroup> deletedGroup) {
     return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);

@@ -77,9 +77,9 @@ public interface NodeTransport {
    *
    * @param bytes the approximate size of the message's content, which also determines its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
-   *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 is
-   *     queued behind earlier requests instead of overtaking them, so that its pong shows that
-   *     those requests are no longer in transit
+   *     the queued messages of other groups. Pass a size above 0 for a {@link NodeMessage.Ping}
+   *     that must be queued behind earlier requests. The reply to that ping then shows that those
+   *     requests are no longer in transit
    */
   void send(Address node, NodeMessage message, int bytes);
 
@@ -98,8 +98,8 @@ public interface NodeTransport {
   void reconnect(Address node);
 
   /**
-   * Closes the transport's own connections immediately and permanently, as if the process was
-   * killed. Demos and tests use this method to simulate a crash.
+   * Closes the transport's connections immediately and permanently, as if the process was killed.
+   * Pekko's remoting is not affected. Demos and tests use this method to simulate a crash.
    */
   default void disconnect() {}
 

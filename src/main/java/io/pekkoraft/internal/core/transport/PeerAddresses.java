@@ -29,13 +29,15 @@ import org.apache.pekko.actor.Address;
  *   <li>An <em>announced</em> peer was reported by its own node. Announcements are accepted only if
  *       {@code pekko-raft.node.accept-newcomers} is on.
  *   <li>A <em>discovered</em> peer, also called a discovered member, was reported by another node
- *       of the group (see {@code PeerDiscovery}). Such a report does not give the peer's node
- *       access to other groups.
+ *       of the group (see {@code PeerDiscovery}).
  * </ul>
  *
- * A locator can also list <em>clients</em>: nodes that may send requests even if they run no peers.
- * A client becomes <em>active</em> with its first message, and from then on is among the nodes that
- * the failure detector pings.
+ * The node of a listed or announced peer may send requests to any group. A node that is known only
+ * through a discovered peer may send requests only to that peer's group.
+ *
+ * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
+ * peers. A client becomes <em>active</em> with its first message, and from then on is among the
+ * nodes that the failure detector pings.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();

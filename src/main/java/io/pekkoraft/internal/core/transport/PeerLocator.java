@@ -45,10 +45,9 @@ public interface PeerLocator {
   }
 
   /**
-   * Returns true if a separate readiness check ({@code QuorumCondition}) considers all groups of
-   * this locator together, and decides whether an unreachable quorum makes this node not ready. The
-   * node's other checks then do not fail merely because a peer of these groups cannot reach a
-   * quorum.
+   * Returns true if a separate readiness check ({@code QuorumCondition}) is responsible for the
+   * quorums of this locator's groups. That check considers all these groups together. The node's
+   * other checks then do not fail merely because a peer of these groups cannot reach a quorum.
    */
   default boolean checksQuorums() {
     return false;

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes admin requests for a change, a backup or an export to the logger {@code
- * io.pekkoraft.audit}, including requests that are rejected. Each request produces two lines with
- * the same request number: the first has the sender and the request, and the second has the
+ * Logs the admin requests that ask for a change, a backup or an export, including requests that are
+ * rejected. The name of the logger is {@code io.pekkoraft.audit}. Each request produces two lines
+ * with the same request number: the first has the sender and the request, and the second has the
  * response status.
  */
 final class AuditLog extends AllDirectives {

@@ -29,9 +29,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  * is to activate the newest format version that all nodes support, after which the upgrade cannot
  * be rolled back.
  *
- * <p>All paths are under {@code /raft/placement}. Each description starts with the JSON body, if
- * there is one, and a question mark denotes an optional field. The following routes respond with
- * the current placement, in which the requested change may not be visible yet:
+ * <p>All paths are under {@code /raft/placement}. In the tables below, a path is followed by its
+ * JSON body, if there is one, and a question mark denotes an optional field. The following routes
+ * respond with the current placement, in which the requested change may not be visible yet:
  *
  * <pre>
  *   GET  /              returns the replicas and leaders on each node, and the replicas that are
@@ -59,8 +59,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *                           deleted data from their files, and returns their progress. The
  *                           fields are described in {@link ErasureRequest}
  *   POST /erasure           {"id": UUID} returns the progress of an earlier /erase request
- *   POST /release-outvoted  {"node": NAME} allows a node to delete the files that it has kept of
- *                           replicas whose data differed from the majority
+ *   POST /release-outvoted  {"node": NAME} allows a node to delete the old files of replicas whose
+ *                           data differed from the majority. The node keeps these files in case
+ *                           the majority was wrong
  * </pre>
  */
 final class PlacementRoute extends AdminDirectives {

@@ -48,7 +48,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * the typical error status or the purpose:
  *
  * <pre>
- *   status
+ *   status                                   returns the status of the projection
  *   pause, resume    {"instance"?}
  *   rebuild          {"force"?}              409 if the projection's source may no longer have
  *                                            all events

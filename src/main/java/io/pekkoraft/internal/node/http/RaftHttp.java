@@ -49,8 +49,8 @@ public final class RaftHttp {
    *       minutes.
    *   <li>A chunk may be as large as a whole body, because {@link RequestBodyLimit} limits the
    *       body.
-   *   <li>Headers are not parsed into their model classes, because Pekko HTTP would return a parsed
-   *       header in a different form than the client sent.
+   *   <li>Headers are not parsed into their model classes. The routes check the text of headers
+   *       such as {@code Authorization}, and parsing could change the text that the client sent.
    *   <li>Stream cancellation is delayed by 3 seconds. After a body is rejected, Pekko HTTP would
    *       otherwise reset the connection within 100 ms, and a node that is busy or has just started
    *       needs longer to send the error response.

@@ -33,7 +33,8 @@ import java.util.stream.Collectors;
  * @param paused whether the moving of replicas and leaders is paused
  * @param traffic the write traffic of the nodes that have responded, sorted by entity type
  * @param readers the lag of the running queries on the nodes that have responded, sorted by query.
- *     For each node, only the 100 records with the most lag are included
+ *     One element covers the similar queries of one node. For each node, only the 100 elements with
+ *     the most lag are included
  * @param lastBackup the last complete backup, as returned by {@code Backups.last}
  * @param archive the status of the archive (the continuous backup), as returned by {@code
  *     Backups.archive}
@@ -142,8 +143,8 @@ public record ClusterStatus(
    *
    * @param dataBytes the total size of the files in the data directory
    * @param retainedBytes the uncompressed size of the writes that the node keeps until they have
-   *     been fetched by a replica copy to another node, by a backup, or by the archive (the
-   *     continuous backup)
+   *     been fetched. They are kept for another node that is copying a replica, for a backup, or
+   *     for the archive (the continuous backup)
    * @param full whether the disk has less free space than {@code
    *     pekko-raft.event-store.min-free-space}
    * @param damage descriptions, in full sentences, of corrupt data on the node that has not been

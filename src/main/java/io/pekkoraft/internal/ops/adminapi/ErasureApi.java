@@ -72,10 +72,13 @@ public interface ErasureApi {
   /**
    * The progress of a requested erasure in the whole cluster.
    *
-   * @param nodes one entry for each data directory in the cluster. If the cluster has an archive (a
-   *     continuous backup), the erasure is also recorded there, so that a standby cluster that
-   *     reads the archive erases its files too. An additional entry named {@code archive} is
-   *     present if the nodes have stopped erasing but that record could not be written yet
+   * <p>If the cluster has an archive (a continuous backup), the erasure is recorded there once no
+   * node is {@link State#ERASING}. A standby cluster that reads the archive then erases its files
+   * too.
+   *
+   * @param nodes one entry for each data directory in the cluster. An additional entry named {@code
+   *     archive} is present if the attempt to record the erasure in the archive has failed or timed
+   *     out
    */
   record ErasureReport(List<NodeProgress> nodes) {
     /** Returns the nodes that are still working on the erasure. */

@@ -38,7 +38,9 @@ import org.apache.pekko.Done;
  *
  * <p>This class forwards the request to the {@link NodeErasure} of each node that has a data
  * directory, and collects the progress of those nodes. Any node can be asked for the progress. A
- * node that is down or lost is reported as not erased, because its disk may still contain the data.
+ * node is <em>down</em> if it is unreachable, and <em>lost</em> if the cluster has given up on it
+ * and re-creates its replicas on other nodes. In both cases, the node is reported as not erased,
+ * because its disk may still contain the data.
  *
  * <p>A standby (a copy of the data that follows the cluster's continuous backup, the archive) also
  * has the deleted data in its files, and can learn of the request only through the archive. If an
@@ -113,9 +115,10 @@ public final class ClusterErasure {
    * more.
    *
    * @return a future that completes when all nodes have erased the data. It fails with an {@link
-   *     IllegalStateException} if the only remaining nodes are not working on the request, for
-   *     example because they are down. It fails with a {@link TimeoutException}, whose message
-   *     states what the nodes are waiting for, if the timeout expires
+   *     IllegalStateException} if some nodes have not erased the data and none of them is working
+   *     on the request, for example because they are down. It fails with a {@link
+   *     TimeoutException}, whose message states what the nodes are waiting for, if the timeout
+   *     expires
    */
   public CompletableFuture<Done> erase(
       ErasureRequest request, Duration timeout, Executor executor) {
@@ -208,9 +211,9 @@ public final class ClusterErasure {
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
-    // If the cluster has been forbidden to write to the archive, waiting would not help. Report the
-    // archive as ABSENT (not working on the request) instead of ERASING, so that the caller stops
-    // waiting.
+    // REFUSED means that the OwnershipCheck forbids this cluster to write to the archive, so
+    // waiting would not help. Report the archive as ABSENT (not working on the request) instead of
+    // ERASING, so that the caller stops waiting.
     var isRefused =
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;

@@ -12,10 +12,10 @@ import java.util.Optional;
  * files. {@link ErasureJob} uses the estimate to decide when to start erasing, and to report a
  * missed deadline.
  *
- * <p>The store records a timestamp for the deletion. Comparing that timestamp with the wall clock
- * is unsafe: if the clock were set back by a year, the erasure would be postponed by a year. The
- * node therefore converts the timestamp to its monotonic clock when it first sees the deletion. All
- * instants in this record, except those in {@code pending}, refer to the monotonic clock.
+ * <p>The event store records a timestamp for the deletion. Comparing that timestamp with the wall
+ * clock is unsafe: if the clock were set back by a year, the erasure would be postponed by a year.
+ * The node therefore converts the timestamp to its monotonic clock when it first sees the deletion.
+ * All instants in this record, except those in {@code pending}, refer to the monotonic clock.
  *
  * <p>An early erasure only costs extra work, whereas a late erasure misses the promised deadline.
  * The {@link ErasureSchedule} therefore uses the earliest deletion time that the wall clock or the
@@ -23,16 +23,17 @@ import java.util.Optional;
  * if the time jumps 8 days ahead an hour after a deletion, the node erases immediately, but does
  * not report that it has missed a deadline of 7 days.
  *
- * @param pending the wall-clock timestamps of the deletions, as recorded by the store
+ * @param pending the wall-clock timestamps of the deletions, as recorded by the event store
  * @param firstSeenAt when the node first saw a deletion that it has not erased yet
  * @param firstSeenMicros the cluster time (the wall-clock time that a majority of the nodes
  *     confirms, see {@link ClusterClock}) at {@code firstSeenAt}, in microseconds. Later clock
  *     jumps are measured from this value
  * @param deletedAt the deletion's timestamp converted to the monotonic clock, which later clock
  *     jumps do not affect. The alert uses this value
- * @param ageUnknownSince when the node first saw a deletion whose age is unknown, because its
- *     timestamp is in the future, or was recorded while the clocks could not be trusted. Empty if
- *     there is no such deletion
+ * @param ageUnknownSince when the node first saw a deletion whose age is unknown, or empty if there
+ *     is no such deletion. The age is unknown if the deletion's timestamp is in the future. The
+ *     event store deliberately records such a timestamp if it cannot trust the time, for example
+ *     because no majority of the nodes confirms it
  * @param earliestDeletedAt the earliest deletion time that either clock suggests, which is never
  *     after {@code deletedAt}. The schedule uses this value
  */
@@ -44,7 +45,10 @@ record DeletionAge(
     Optional<Instant> ageUnknownSince,
     Instant earliestDeletedAt) {
   /**
-   * Computes a new estimate from the store's current timestamps and the previous estimate.
+   * Computes a new estimate from the event store's current timestamps and the previous estimate.
+   * The age of a deletion is measured against the baseline time of {@link ClusterClock}. This is
+   * the cluster time, except that it ignores a jump of the clocks until the new time has lasted for
+   * a while.
    *
    * @param before the previous estimate, or empty if there is none, as after the node has started
    *     or has completed an erasure pass (one rewrite of its files)

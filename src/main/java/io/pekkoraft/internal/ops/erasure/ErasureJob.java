@@ -79,9 +79,9 @@ final class ErasureJob implements BackgroundJob {
     final ProjectionWait projections;
 
     /**
-     * The names of the node's databases, and of the replicas that it was still copying from other
-     * nodes, that were covered by the pass that served this request (see {@link
-     * ErasurePass#holdings}). Empty if the request still needs a pass.
+     * The names of the data that was covered by the pass that served this request. Each name
+     * identifies one of the node's databases, or a replica that the node was still copying from
+     * another node (see {@link ErasurePass#holdings}). Empty if the request still needs a pass.
      */
     Optional<Set<String>> erased = Optional.empty();
 

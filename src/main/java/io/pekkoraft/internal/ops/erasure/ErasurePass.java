@@ -51,7 +51,10 @@ final class ErasurePass {
    * what the node is doing.
    */
   private enum State {
-    /** Discards the Raft log and rewrites the database of each replica. See {@link ReplicaPass}. */
+    /**
+     * Discards the applied entries of each replica's Raft log, and rewrites the replica's database.
+     * See {@link ReplicaPass}.
+     */
     ERASING_REPLICAS("It rewrites its files."),
 
     /**
@@ -68,9 +71,8 @@ final class ErasurePass {
     SAVING_SCRUB_POSITION("It waits for its disk."),
 
     /**
-     * Waits until the checkpoints that existed after the databases were rewritten have been
-     * deleted. A checkpoint has hard links to database files, and so keeps the files that RocksDB
-     * has replaced.
+     * Waits for the deletion of the checkpoints that exist when this state begins. A checkpoint has
+     * hard links to database files, and so keeps the files that RocksDB has replaced.
      */
     ENDING_CHECKPOINTS("It waits for a backup, an export, or a copy to another node to end."),
 
@@ -141,8 +143,11 @@ final class ErasurePass {
   /**
    * Performs the next step of the current state.
    *
-   * @return {@code END} if the pass is complete, {@code IDLE} if the pass is waiting and the caller
-   *     should call again after a delay, and otherwise when the next step is due
+   * @param patience how much the pass may still wait for lagging followers, backups and replica
+   *     copies. {@code NONE} means that the deadline is near
+   * @return {@code END} if the pass is complete, or {@code IDLE} if the pass is waiting and the
+   *     caller should call again after a delay. Any other result specifies when the next step is
+   *     due
    * @throws RuntimeException if the step has failed, in which case it may be retried
    */
   Next step(Patience patience) {
@@ -275,8 +280,8 @@ final class ErasurePass {
 
   /**
    * Starts another round of this pass. The replicas that are done have their erasure marks removed
-   * and start again, in order to erase the deletions that they have applied in the meantime. The
-   * other replicas continue from their current state.
+   * and start again, in order to erase the data that they have deleted in the meantime. The other
+   * replicas continue from their current state.
    */
   private Next beginRound() {
     done().forEach(ErasurePass::end);

@@ -28,9 +28,9 @@ record ErasureSchedule(Duration eraseWithin) {
   private static final String KEY = "pekko-raft.event-store.erase-within";
 
   /**
-   * The maximum grace period. The grace period is the time that even an urgent erasure allows to
-   * elapse before it stops waiting for followers, so that nodes that start together can catch up
-   * with each other first. If a quarter of {@code erase-within} is shorter, that is used instead.
+   * The <em>grace period</em>, unless a quarter of {@code erase-within} is shorter. Even an urgent
+   * pass waits this long for followers, so that nodes that start together can catch up with each
+   * other first. The same period delays the start of a pass for deletions of unknown age.
    */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
@@ -79,14 +79,17 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /**
    * Returns true if an erasure pass should start, which is normally when half of {@code
-   * erase-within} has elapsed since the deletion.
+   * erase-within} has elapsed since {@code deletedAt}.
    *
+   * <p>If both flags are true, the pass is already due after the {@linkplain #GRACE grace period}.
+   * The node may have been down for a long time, so the deletions that the dropped replica has
+   * missed may be much older than {@code deletedAt}.
+   *
+   * @param deletedAt the time of the oldest deletion that the node knows of and has not yet erased
    * @param hasDroppedReplica whether a replica has been removed from the node, or replaced by a
-   *     copy from another node. Such a replica may have fallen behind and never applied some older
-   *     deletions, whose data is then still in the node's files
-   * @param isFirstPass whether the node has completed no pass since it started. The node then does
-   *     not know how old those deletions are, so with {@code hasDroppedReplica} the pass is already
-   *     due after the {@linkplain #GRACE grace period}
+   *     copy from another node. Such a replica may have fallen behind and missed some deletions,
+   *     whose data is then still in the node's files
+   * @param isFirstPass whether the node has completed no pass since it started
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
     return now.isAfter(
@@ -99,9 +102,9 @@ record ErasureSchedule(Duration eraseWithin) {
    * since the deletion.
    *
    * <p>The delay matters if a projection is paused for a long time. The store then retains each
-   * deleted event for that projection until half of {@code erase-within} has elapsed since the
-   * event's deletion. When the store finally removes the event from the database, a pass is already
-   * due, so each such event would otherwise cause its own pass.
+   * deleted event for that projection, and removes it from the database only when half of {@code
+   * erase-within} has elapsed since its deletion. That is also the age at which a deletion makes a
+   * pass due, so without the delay each such event would cause its own pass.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
     return !mayRepeat(lastPass, now)
@@ -119,9 +122,12 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Returns the time to assume for a deletion of unknown age. The time is chosen so that a pass is
-   * due one grace period after the node first saw the deletion. If the pass were due immediately, a
-   * wrong clock would cause one pass after another.
+   * Returns the time to assume for a deletion of unknown age. The age is unknown if the wall-clock
+   * timestamp that was stored with the deletion is in the future.
+   *
+   * <p>The result is chosen so that a pass is due one grace period after the node first saw the
+   * deletion. While a wall clock is wrong, every new deletion may have such a timestamp. Without
+   * the grace period, these deletions would cause one pass after another.
    */
   Instant assumedDeletionTime(Instant firstSeenAt) {
     return firstSeenAt.plus(grace()).minus(eraseWithin.dividedBy(2));

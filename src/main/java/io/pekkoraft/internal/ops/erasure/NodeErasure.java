@@ -21,8 +21,9 @@ import org.apache.pekko.actor.typed.Extension;
  * <p>Deleting an event only hides it from readers. Its bytes remain in the Raft log and in
  * RocksDB's files until these happen to be rewritten, which never happens in an idle store.
  * Rewriting the files after each deletion would be too expensive. Each replica therefore durably
- * records the time of its oldest deletion, and a single {@link ErasurePass} later rewrites the
- * files for all deletions since that time. {@link ErasureJob} decides when a pass runs.
+ * records the time of its oldest deletion that has not been erased yet. A single {@link
+ * ErasurePass} later rewrites the files for all deletions since that time. {@link ErasureJob}
+ * decides when a pass runs.
  *
  * <p>There is no coordinator. Each node learns of deletions through replication, so a node that was
  * down erases the data after it has returned. Backups and the archive (the continuous backup) are
@@ -68,7 +69,8 @@ public final class NodeErasure implements Extension {
 
   /**
    * Returns the maximum time for which deleted events are retained for projections that have not
-   * processed them yet. This is half of {@code erase-within}.
+   * processed them yet. This is half of {@code erase-within}, which leaves the other half for
+   * rewriting the files.
    */
   public Duration maxHold() {
     return schedule.eraseWithin().dividedBy(2);
@@ -87,7 +89,8 @@ public final class NodeErasure implements Extension {
    * pass that starts after the first call with this id. Further calls with the same id only return
    * the progress.
    *
-   * @param projections delays that pass until the projections have processed the deleted data
+   * @param projections what the request must wait for before its pass starts, such as projections
+   *     that have not processed the deleted data yet
    */
   CompletionStage<Progress> request(String id, ProjectionWait projections) {
     return ask(job -> job.request(id, projections));

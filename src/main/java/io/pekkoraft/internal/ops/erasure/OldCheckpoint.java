@@ -9,9 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A checkpoint that may contain deleted data, so that an {@link ErasurePass} must wait until the
- * checkpoint has been deleted. A checkpoint is a point-in-time set of a replica's database files,
- * which a backup reads, or which another node reads to copy the replica.
+ * A checkpoint for which an {@link ErasurePass} must wait, because the checkpoint may contain
+ * deleted data. A checkpoint is a point-in-time set of a replica's database files, which a backup
+ * reads, or which another node reads to copy the replica.
+ *
+ * <p>An <em>erasure</em> physically removes deleted data from a node's files, so it cannot finish
+ * while such a checkpoint exists. The node starts an erasure on its own, to meet a deadline: the
+ * time of the deletion plus the setting {@code erase-within}. An operator can also request an
+ * erasure.
  *
  * <p>A checkpoint is deleted if its reader sends no request for a certain time, the <em>lease</em>.
  * For a replica copy, the lease is 15 minutes, because the reading node may be restarting. If that

@@ -22,8 +22,9 @@ import org.apache.pekko.actor.Address;
  *
  * <p>When such a difference is found, the node moves the replica's files into its {@link
  * Quarantine} and copies the replica from another node. In case the majority was wrong, the node
- * keeps the old files until an operator, or an erasure of deleted data, releases them. This class
- * forwards the operator's request to the affected node. Thread-safe.
+ * keeps the old files until they are <em>released</em> for deletion. An operator can release them.
+ * An erasure, which removes the bytes of deleted data from all files of the node, also releases
+ * them. This class forwards the operator's request to the affected node. Thread-safe.
  */
 public final class OutvotedFiles {
 

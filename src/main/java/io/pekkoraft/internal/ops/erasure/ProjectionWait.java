@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The deleted events have been swept. The store sweeps them only when the offset of each
  *       projection has passed them, or when the time limit for retaining them has expired.
- *   <li>No view has passed the deleted events without processing them (see {@link RemainingRows}).
+ *   <li>No view has left a deleted event unprocessed, either because it was told to skip the event
+ *       or because the event was swept before the view could read it (see {@link RemainingRows}).
  *   <li>The old rows of rebuilt views, and the rows of dropped views, have been swept. A rebuild
  *       processes all events again into new rows, which then replace the old rows.
  * </ol>
@@ -209,8 +210,9 @@ final class ProjectionWait {
 
   /**
    * Returns a sentence for the operator, followed by a space, if the projection cannot catch up
-   * without intervention because it is paused or because one of its instances was not allowed to
-   * start after events of its source had been removed. Otherwise returns the empty string.
+   * without intervention. Otherwise returns the empty string. Intervention is needed if the
+   * projection is paused, or if one of its instances was rejected: the instance may not start,
+   * because events that it has yet to read have been swept.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

@@ -41,11 +41,15 @@ import java.util.stream.Stream;
  * swept, but all 800 rows remain.
  *
  * <p>The check examines each <em>build</em> of a view: the rows that are being served, and the new
- * rows that a rebuild is filling by processing all events again. It ignores a gap that an operator
- * or the application has accepted. It assumes that such a view lacks only the first events of some
- * entities, and still receives their last events, which make the handler delete the rows.
- * Projections without a view are not checked, because the store neither holds their results nor can
- * rebuild them.
+ * rows that a rebuild is filling by processing all events again. Projections without a view are not
+ * checked, because the store neither holds their results nor can rebuild them. A view is also
+ * reported if it has a <em>retired</em> instance (one that an operator has declared to run no more)
+ * that did not read the swept events.
+ *
+ * <p>An operator or the application can <em>accept</em> a gap, which lets the view do without the
+ * swept events. For example, a new view can then start although snapshot retention has deleted old
+ * events. The check ignores an accepted gap. It assumes that the view lacks only the first events
+ * of some entities, and still receives their last events, which make the handler delete the rows.
  *
  * <p>Run the check only after the deleted events have been swept, so that no view can skip or miss
  * one of them afterwards.
@@ -55,8 +59,9 @@ final class RemainingRows {
   private final Duration timeout;
 
   /**
-   * The records of skipped events for which an earlier check found that the event still existed.
-   * They are not checked again, because a deletion that happens later is not part of this erasure.
+   * The records of skipped events that still existed when an earlier call of {@link #find} looked
+   * them up. They are not looked up again, because a deletion that happens later is not part of
+   * this erasure.
    */
   private final Set<SkipRecord> ofStoredEvents = ConcurrentHashMap.newKeySet();
 
@@ -125,9 +130,9 @@ final class RemainingRows {
   }
 
   /**
-   * Returns a reason if the view has a non-empty table that has missed events. This happens if an
-   * application release whose definition of the view lacks the table has processed events. Such a
-   * release cannot have deleted rows from the table.
+   * Returns a reason if the view has a non-empty table that may not reflect all processed events.
+   * This happens if events were processed by an application release that does not declare the
+   * table. Such a release cannot have deleted rows from the table.
    */
   private static Optional<String> partialTableOf(ProjectionState build) {
     return build.view().orElseThrow().tables().stream()
@@ -161,10 +166,14 @@ final class RemainingRows {
   }
 
   /**
-   * Checks whether the event or durable state that a projection has skipped has since been deleted.
-   * An event is deleted if it is no longer found at its offset. A deleted durable state leaves a
-   * tombstone, so a state that is not found at its offset has only been overwritten, and does not
-   * count as deleted.
+   * Checks whether the event or the change of a durable state that a projection has skipped
+   * concerns deleted data. An event has been deleted if it is no longer found at its offset.
+   *
+   * <p>For a durable state, the result is true if the skipped change was itself the deletion, which
+   * is stored as an entry without a payload. If nothing is found at the offset, a later update or
+   * deletion has replaced the skipped change. The projection receives that later change at a new
+   * offset, so the skip does not count. If the sources include both events and states, an entry
+   * that is not found is assumed to be a deleted event.
    */
   private CompletionStage<Boolean> isDeleted(
       SkipRecord skip, List<Feed> sources, EventClient client) {

@@ -25,6 +25,10 @@ import java.util.function.Supplier;
  * Each replica has its own state, so a replica that has to wait, for example for a leader, does not
  * delay the other replicas.
  *
+ * <p>An erasure has a deadline. The {@code patience} parameters say which lagging followers the
+ * pass still waits for: all of them, only those that are running, or none if the deadline is near.
+ * The same value decides whether the pass aborts the replica copies and backups that delay it.
+ *
  * <p>Many states must query an actor, so each step has two halves: {@link #ask} sends the request,
  * and {@link #advance} processes the response. Only these two methods change the fields, and the
  * callbacks that run on other threads do not.
@@ -105,9 +109,9 @@ final class ReplicaPass {
    * Creates the erasure pass for one replica.
    *
    * @param isLogDue whether the Raft log must be discarded even if the replica's database records
-   *     no deletions to erase. This is necessary after a replica of the node has been removed or
-   *     replaced by a copy, because the record of its deletions was lost with its database, while
-   *     the deleted payloads may still be in the log
+   *     no deletions to erase. This is necessary after any replica on this node has been removed or
+   *     replaced by a copy. The record of that replica's deletions was lost with its database,
+   *     while the deleted payloads may still be in the log
    */
   ReplicaPass(ErasingNode node, LocalPeer peer, boolean isLogDue) {
     this.node = node;
@@ -280,14 +284,15 @@ final class ReplicaPass {
     var left = unswept.orElse(ids).stream().filter(Set.copyOf(ids)::contains).toList();
     unswept = Optional.of(left);
     if (!left.isEmpty()) {
-      // Send a read request to the group's writer (the actor that proposes its writes), and ignore
-      // the reply. The writer removes the remaining keys, but after a failed start it tries to
-      // start again only when a request arrives.
+      // The group's writer (the actor that proposes its writes) removes the remaining keys. If the
+      // writer has failed to start, it tries again only when a request arrives. Send it a read
+      // request for that purpose, and ignore the reply.
       node.client().ask(new Describe(left.get(0)), TIMEOUT);
       return state;
     }
-    // Abort any copy from another node, because the peer is up to date and does not need it. A copy
-    // that has received no bytes yet could otherwise still receive deleted data.
+    // Abort any copy from another node. The peer does not need it, because peer.unswept() has just
+    // waited for the peer to catch up with its group. A copy that has received no bytes yet could
+    // otherwise still receive deleted data.
     peer.replica().discardCopy();
     erasure = peer.replica().beginErasure();
     olderCheckpoints.clear();

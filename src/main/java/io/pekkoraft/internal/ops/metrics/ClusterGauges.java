@@ -113,9 +113,9 @@ final class ClusterGauges {
   }
 
   /**
-   * Returns the highest lag among the instances of a projection, in seconds. The result is 0 only
-   * if every instance is known to have caught up. It is NaN if no instance is known to lag, but
-   * there are no instances or the lag of an instance is unknown.
+   * Returns the highest known lag among the instances of a projection, in seconds. The result is 0
+   * only if there are instances and all of them are known to have caught up. If that is uncertain
+   * and no instance is known to lag, the result is NaN.
    */
   static double lagSeconds(List<Optional<Long>> millis) {
     long highest = millis.stream().flatMap(Optional::stream).max(Long::compare).orElse(0L);

@@ -40,10 +40,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * An actor that keeps the node's event counters and gauges up to date. It subscribes to the events
- * of the Raft peers on this node to count their warnings, snapshots and leader changes. It also
- * periodically polls the status of those peers, the cluster, the projections and the TLS
- * certificates, and updates the gauges with the results.
+ * An actor that keeps some of the node's metrics up to date. It subscribes to the {@link
+ * RaftEvent}s of the Raft peers on this node to count their warnings, snapshots and leader changes.
+ * It also periodically polls the status of those peers, the cluster, the projections and the TLS
+ * certificates, and updates gauges with the results.
  */
 final class MetricsCollector {
   private final ActorContext<Message> context;

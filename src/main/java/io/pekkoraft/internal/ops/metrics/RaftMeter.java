@@ -33,6 +33,7 @@ public enum RaftMeter {
   WRITE("write", "Time until a write of a peer is durable, including its wait for other writes."),
   READS("reads", "Reads that a peer has answered."),
   NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
+  /** Counts the requests for notifications that the peer had already discarded. */
   NOTIFICATION_GAPS(
       "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
   CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
@@ -56,28 +57,40 @@ public enum RaftMeter {
   CLUSTER_SPLIT("cluster.split", "1 while the nodes are in more than one Pekko Cluster."),
   CLUSTER_TOLERATED_FAILURES(
       "cluster.tolerated.failures", "Further nodes that may fail before a group loses its quorum."),
+  /** The archive is the continuous backup. */
   ARCHIVE_AGE(
       "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
+  /**
+   * The archive warns if it lacks writes or objects, if a clock fault has made its newest times
+   * unreliable, or if its check for corrupt objects or its removal of old data is late.
+   */
   ARCHIVE_WARNINGS(
       "archive.warnings",
       "Warnings of the archive: a recent loss, uncertain times, or a late scrub or expiry."),
+  /** A restore drill tests the archive by restoring it into a temporary directory. */
   ARCHIVE_DRILL_TIME(
       "archive.drill.time",
       Unit.SECONDS,
       "Time at which the last restore drill finished, in seconds since 1970."),
   ARCHIVE_DRILL_FAILED(
       "archive.drill.failed", "1 if the last restore drill has failed, and 0 if it has passed."),
+  /**
+   * A deletion only hides data. The node must erase the hidden bytes from its files by a deadline.
+   */
   ERASURE_OVERDUE(
       "erasure.overdue", Unit.SECONDS, "Time since this node should have erased deleted data."),
+  /** The skew is relative to the time on which a majority of the nodes agrees. */
   CLOCK_SKEW(
       "clock.skew",
       Unit.SECONDS,
       "Time by which the clock of this node is ahead; negative if it is behind."),
+  /** The time is uncertain if it has jumped, or if no majority of the nodes confirms it. */
   CLOCK_UNCERTAIN("clock.uncertain", "1 while the time is uncertain on this node, else 0."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
       Unit.SECONDS,
       "Time of the last complete backup, in seconds since 1970."),
+  /** The earliest expiry time among this node's TLS certificates. */
   CERTIFICATE_EXPIRY(
       "certificate.expiry",
       Unit.SECONDS,
@@ -97,13 +110,19 @@ public enum RaftMeter {
   PROJECTION_SKIPPED(
       "projection.skipped",
       "Events that a projection has skipped since it was created or rebuilt."),
+  /** The application or an operator can accept that the events are missing. The value is then 0. */
   PROJECTION_MISSED_EVENTS(
       "projection.missed.events", "1 if a projection lacks events, and that was not accepted."),
+  /** Deleted events stay on disk for a limited time if a projection has not processed them yet. */
   PROJECTION_HELD_EVENTS("projection.held.events", "Deleted events that wait for a projection."),
   VIEW_ROWS("view.rows", "Rows of a view."),
   VIEW_SIZE(
       "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
   DATA_SIZE("data.size", Unit.BYTES, "Size of this node's data directory."),
+  /**
+   * The size of the recent writes that a backup, the archive, or another node that is copying a
+   * replica still has to read.
+   */
   DATA_RETAINED(
       "data.retained",
       Unit.BYTES,
@@ -141,12 +160,18 @@ public enum RaftMeter {
       "entity.commands", "Duration of the writes that this node has sent, by entity type."),
   ENTITY_FAILURES(
       "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
+  /** The bytes read by the scrub, which is a rate-limited background check for corrupt data. */
   SCRUB_SIZE("scrub.size", Unit.BYTES, "Bytes that have counted against the scrub's rate."),
   SCRUB_PASSES("scrub.passes", "Passes of the scrub that have checked everything."),
+  /** Also counts the damage that was found by an ordinary read or while starting. */
   SCRUB_FINDINGS(
       "scrub.findings", "How often the scrub, a read or a start has found damaged data."),
   SCRUB_UNREPAIRED(
       "scrub.unrepaired", "Cases of damaged data that have been found and are not repaired yet."),
+  /**
+   * The node has replaced these databases with the majority's data. It keeps the old files for
+   * inspection until {@code ctl release-outvoted} or an erasure deletes them.
+   */
   SCRUB_OUTVOTED(
       "scrub.outvoted",
       "Replica databases whose data differed from the majority, and that are kept until they are"

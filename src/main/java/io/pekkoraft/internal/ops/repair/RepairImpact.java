@@ -99,8 +99,9 @@ final class RepairImpact {
       return List.of();
     }
     // Look for a snapshot whose state does not come from events in this store, so that no replay
-    // can reconstruct it. The sequence number of such a snapshot is above that of the last event,
-    // or is the number at which the entity was last deleted as a whole (erasedAt).
+    // can reconstruct it. Such a snapshot has a sequence number above that of the last event, or
+    // has the number erasedAt. That number belongs to the last deletion of the whole entity, which
+    // takes a sequence number of its own and leaves no earlier events to replay.
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())
@@ -112,10 +113,10 @@ final class RepairImpact {
               + ".");
     }
     var kept = entity.newestSnapshot(from - 1);
-    // Look for a sequence number without an event that the recovery would have to replay. The store
-    // reports such a number only if it finds an earlier event in the scanned range. Scan from
-    // sequence number 1, so that a missing event directly after the remaining snapshot is detected
-    // too.
+    // Look for a gap (a sequence number that has no event) in the range that the recovery would
+    // have to replay. The store reports a gap only if it finds an earlier event in the scanned
+    // range. Scan from sequence number 1, so that a gap directly after the remaining snapshot is
+    // detected too.
     var gap =
         store
             .await(store.ask(new Inspect(entity.id(), new SequenceRange(1, newest.get()))))

@@ -3,13 +3,13 @@ package io.pekkoraft.internal.ops.repair;
 import java.util.List;
 
 /**
- * The result of a repair, which is either a deletion described by a {@link CleanupScope} or the
- * replacement of an event. The report of a preview lists what the repair would change. Otherwise
- * the report lists what the repair has changed.
+ * The result of a repair. A repair either deletes the data that a {@link CleanupScope} describes,
+ * or replaces an event. The report of a preview lists what the repair would change. Otherwise the
+ * report lists what the repair has changed.
  *
  * @param changes one entry for each persistence id that has anything to change
- * @param notes information for the operator, such as which old data running actors, snapshots and
- *     projections still hold after the repair
+ * @param notes information for the operator, for example that old data remains in running actors,
+ *     snapshots or projections after the repair
  */
 public record RepairReport(List<Change> changes, List<String> notes) {
   /** The status of a {@link Change}. */

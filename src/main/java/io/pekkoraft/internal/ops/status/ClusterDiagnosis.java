@@ -183,10 +183,10 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * Warns if a node retains a large amount of committed writes that a replica copy to another node,
-   * a backup or the archive (the continuous backup) has yet to fetch. The warning gives the
-   * operator a chance to act, because the node discards such writes when they take too much disk
-   * space (see {@code BatchRetention}).
+   * Warns if a node retains a large amount of committed writes for a reader that has yet to fetch
+   * them. The reader is another node that is copying a replica, a backup, or the archive (the
+   * continuous backup). The warning gives the operator a chance to act, because the node discards
+   * such writes when they take too much disk space (see {@code BatchRetention}).
    */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;

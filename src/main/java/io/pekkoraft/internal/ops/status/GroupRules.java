@@ -172,7 +172,7 @@ final class GroupRules {
   private boolean makesUnhealthy(Problem problem) {
     return switch (problem.kind()) {
       case DISK_FULL, FOLLOWER_NEEDS_SNAPSHOT -> true;
-      // Having no leader is a problem of this replica only if the group has one. During an
+      // Knowing no leader is a problem of this replica only if the group has a leader. During an
       // election, the replica's data is not affected.
       case NO_LEADER -> leader.isPresent();
       default -> problem.fails(Check.READY);

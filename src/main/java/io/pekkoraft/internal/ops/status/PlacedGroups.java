@@ -9,10 +9,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A snapshot of the Raft groups whose replicas the library assigns to nodes: the event groups
- * (which store the entities), the machine groups (which run an application's state machine) and the
- * placement group (which records the assignment). {@link ClusterMonitor} uses it to decide which
- * groups to query.
+ * Lists the Raft groups whose replicas the library assigns to nodes: the event groups (which store
+ * the entities), the machine groups (which run an application's state machine) and the placement
+ * group (which records the assignment). {@link ClusterMonitor} uses it to decide which groups to
+ * query.
  *
  * @param eventGroups the number of event groups, which is 0 without the event store. Empty if this
  *     node does not take part in the placement of groups

@@ -13,7 +13,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * A summary, for the cluster status, of the persistence queries on this node that read the same
  * feed. A feed is the ordered sequence of entries that a query reads, such as the events of one
- * entity type. Feeds of single persistence ids or tags are summarized per kind of query.
+ * entity type. Queries by persistence id or by tag are an exception: all queries of one such kind
+ * share a summary, whichever id or tag they read.
  *
  * @param query a description of the feed
  * @param readers the number of running queries that read the feed

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>Each Raft group with a replica on the node has a quorum of healthy replicas on other nodes.
- *   <li>The node has no damaged data, which might prevent it from starting again. While the
- *       replicas of a group differ and no majority of them agrees, this condition fails for all
+ *   <li>The node has no damaged data, which might prevent it from starting again. If the replicas
+ *       of a group hold different data and no majority of them agrees, this condition fails for all
  *       their nodes, because each node may have either the damaged data or the only correct data.
  * </ul>
  */
@@ -52,17 +52,19 @@ public final class StopRules {
 
   /**
    * Returns the reason why a rolling update must not continue yet, or empty if it may continue. The
-   * status must have been collected by the node that has just started, called "this node" below:
-   * see {@link RolloutLatch}.
+   * status must have been collected by a node that has just started with a new, empty data
+   * directory, called "this node" below: see {@link RolloutLatch}.
    *
-   * <p>The update has to wait while stopping one more node could leave a group without a quorum.
-   * This check ignores a group in three cases:
+   * <p>The replicas in this node's former directory may be gone, so the update has to wait while
+   * stopping one more node could leave a group without a quorum. This check ignores a group in
+   * three cases:
    *
    * <ul>
    *   <li>The application, and not the library, chooses the nodes of the group.
-   *   <li>This node already has a healthy replica of the group.
+   *   <li>This node already has a healthy replica of the group, so any remaining problem of the
+   *       group is on another node.
    *   <li>The group has as many healthy replicas as it is configured to have, even if that is too
-   *       few to tolerate the loss of a replica.
+   *       few to tolerate the loss of a replica. Waiting would not add a replica.
    * </ul>
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
@@ -79,10 +81,11 @@ public final class StopRules {
     if (!waiting.isEmpty()) {
       return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
     }
-    // Also wait while a replica is being moved away from this node. Moves identify nodes by name,
-    // so this includes the replacement of a replica in the node's former data directory. The check
-    // above is not enough for such a move: during a joint configuration, the status lists only the
-    // new voters, although a quorum of the old voters is still required.
+    // Also wait while a replica is being moved away from this node. The status names the source of
+    // a move by node name, so this includes a move from the data directory that this node had
+    // before its restart. The check above is not enough for such a move: during a joint
+    // configuration, the status lists only the new voters, although a quorum of the old voters is
+    // still required.
     var self = Optional.of(cluster.self());
     return cluster.moves().stream()
         .filter(move -> move.from().equals(self))

@@ -20,17 +20,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Determines how deletions of events affect projections, for the projection status. One object
- * serves one status request, and answers two questions about a projection:
+ * Determines how deletions of events affect projections, for the projection status. Deleting an
+ * event first only hides it. The store retains ("holds back") the event for the projections that
+ * have not processed it yet, but only for a limited time, and then discards it.
+ *
+ * <p>One object serves one status request, and answers two questions about a projection:
  *
  * <ul>
- *   <li>How many deleted events does the store retain ("hold back") because the projection has not
- *       processed them yet?
- *   <li>Does the projection have a gap, that is, were events removed before the projection had
- *       processed them?
+ *   <li>How many deleted events does the store hold back for the projection?
+ *   <li>Does the projection have a gap, that is, did the store discard events before the projection
+ *       had processed them?
  * </ul>
  *
- * <p>The reads may be stale, so that the status does not have to wait for a quorum.
+ * The reads may be stale, so that the status does not have to wait for a quorum.
  *
  * @param holders the retained events, with one entry for each projection and Raft group. Groups
  *     that have not responded are omitted
@@ -63,8 +65,12 @@ record DeletionDiagnosis(
   /**
    * Returns whether the projection has a gap. The result is {@link Gap#ACCEPTED} if the application
    * or an operator has agreed to do without the missing events, and {@link Gap#MISSED} if there is
-   * no such agreement. It is also {@code MISSED} if the projection has skipped more events than its
-   * size-limited list of skipped events can hold.
+   * no such agreement.
+   *
+   * <p>A projection may also skip an event deliberately, for example because its handler fails on
+   * the event. That is normally not a gap, because the store keeps a list of the skipped events.
+   * However, the size of the list is limited. If the list has overflowed, it is unknown which
+   * events the projection lacks, so the result is {@code MISSED}.
    *
    * @param stored the stored state of the projection, or empty if the group that stores it has not
    *     responded. The gap is then {@code UNKNOWN}

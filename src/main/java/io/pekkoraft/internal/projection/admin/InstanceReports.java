@@ -56,8 +56,11 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
    * event. During a rebuild, the view has two <em>builds</em> (sets of offsets and rows), the old
    * and the new, and an instance can have one run for each build. When the rebuild ends, one build
    * is discarded. Until the run for that build notices this, its node keeps sending a report that
-   * concerns rows that no longer exist. Such a report is omitted only if the same node also reports
-   * the instance for the remaining build.
+   * concerns rows that no longer exist.
+   *
+   * <p>Such a report is omitted only if the same node also reports the instance for the remaining
+   * build. Otherwise, it is the node's only report of the instance, and omitting it would hide that
+   * the instance is running or failing there.
    *
    * @param buildNumber the number of the only build that still exists
    */

@@ -19,7 +19,8 @@ import org.apache.pekko.Done;
 /**
  * Retires a projection instance that the application no longer starts, on behalf of {@code ctl
  * retire} and {@code ProjectionAdmin}. The retirement marks the instance as given up ({@code
- * isGivenUp}), so that the event store stops retaining deleted events for it.
+ * isGivenUp}), so that the event store stops retaining deleted events for it. The method {@code
+ * isRetired} of an instance means something else: other instances have taken over all its slices.
  *
  * <p>The event store retains deleted events until the projection instances that read them have
  * processed them, and it cannot distinguish a removed instance from an instance that is down.

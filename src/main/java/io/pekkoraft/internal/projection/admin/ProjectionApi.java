@@ -13,7 +13,9 @@ import java.util.Optional;
 
 /**
  * The JSON bodies of the HTTP requests and responses with which an operator manages one projection.
- * The name of the projection is part of the URL, so the requests do not contain it.
+ * The name of the projection is part of the URL, so the requests do not contain it. {@code
+ * ProjectionAdmin} describes the effect of {@code force} on each change, and {@link
+ * ProjectionReader#rows} describes the fields of a {@link RowsRequest}.
  *
  * <p>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}. A
  * <em>view</em> is a set of tables in the event store that a projection fills.

@@ -63,7 +63,7 @@ record ProjectionDiagnosis(
     Predicate<Report> isOfRebuild = it -> it.buildNumber() == next.get().header().buildNumber();
     // The served build may be frozen, which means that it processes no more events so that the
     // rebuild can catch up with it. The instances then run only for the rebuild. Count their
-    // reports for the served build too, so that they are not shown as stopped.
+    // reports for the served build too, so that the served build is not shown as stopped.
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
@@ -89,9 +89,10 @@ record ProjectionDiagnosis(
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
     // Omit stored instances that an operator has retired, or whose slices other instances have
-    // taken over. Also omit those that have neither a source nor an offset. Such an instance has
-    // never run, for example because the store refused its first start. If the deployment that
-    // added it is rolled back, it would otherwise be shown as stopped forever.
+    // taken over. Also omit an instance for which the store has recorded neither the tags or slices
+    // that it reads nor an offset. Such an instance has never run, for example because the store
+    // refused to register it. If the deployment that added the instance is rolled back, the
+    // instance would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())
@@ -173,8 +174,9 @@ record ProjectionDiagnosis(
             .filter(it -> it.instance().equals(Optional.of(key)))
             .toList();
 
-    // If the source is not this event store, its latest offset is unknown. Then use the age of the
-    // oldest envelope that has been received but not committed as the lag.
+    // If the projection reads an external source, such as Kafka, the latest offset of that source
+    // is unknown. The lag is then the age of the oldest envelope that has been received but not
+    // committed.
     var lag = offsets.lag(positions).thenApply(known -> known.or(() -> pending));
     return lag.thenApply(it -> new Instance(key, state, names, text, it, failures, lastFailure));
   }

@@ -9,14 +9,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Derives problems for the cluster status from the status of one projection. There are three kinds:
+ * Derives problems for the cluster status from the status of one projection.
+ *
+ * <p>Deleting an event at first only hides it. The store physically removes the event later. It
+ * delays the removal for a projection that has not processed the event yet, but only for a limited
+ * time.
+ *
+ * <p>There are three kinds of problems:
  *
  * <ul>
- *   <li>The projection has missed events, for example because they were physically removed before
- *       it had processed them, and neither the application nor an operator has accepted the loss.
- *   <li>A stopped or paused instance delays the physical removal of deleted events, which the store
- *       retains until the instance has processed them. An instance is the part of a projection that
- *       has one {@code ProjectionId}.
+ *   <li>The projection has missed events, for example because that time ran out, and neither the
+ *       application nor an operator has accepted the loss.
+ *   <li>A stopped or paused instance delays the physical removal of deleted events. An instance is
+ *       the part of a projection that has one {@code ProjectionId}.
  *   <li>A secondary index of the projection's tables could not be computed for some rows.
  * </ul>
  *
@@ -53,8 +58,8 @@ final class ProjectionProblems {
    */
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
     // During a rebuild (in which the projection processes all events again), count a stopped or
-    // paused instance even if its lag is 0. The rebuild waits for that instance, and meanwhile
-    // retains the deleted events of its source.
+    // paused instance even if its lag is 0. The rebuild waits for that instance, and meanwhile the
+    // store retains deleted events for the rebuild.
     var idle =
         buildsOf(status)
             .flatMap(it -> it.instances().stream())

@@ -49,7 +49,7 @@ public final class ProjectionReader {
   /**
    * Returns the events that a projection has skipped since it was created or rebuilt, oldest first.
    * At most the first 1000 events are listed. If the projection has skipped more events than the
-   * list holds, its status reports it as incomplete.
+   * list holds, the projection's status reports that it has missed events.
    */
   public CompletionStage<List<SkippedEvent>> skipped(String name) {
     return forCaller(existing(name).thenCompose(skipsOf(name)::list));
@@ -61,10 +61,12 @@ public final class ProjectionReader {
    *
    * @param table the name of the table, or the empty string for a table that the application has
    *     declared without a name
-   * @param within the leading parts that a compound key must have. A number or an instant is
-   *     written as in {@code 42} or {@code 2027-01-31T12:00:00Z}
-   * @param prefix the prefix of the key, or of the key part that follows {@code within}. A number
-   *     or an instant must match completely. The empty string matches all rows
+   * @param within for a key that consists of several parts, the values of its first parts. Only
+   *     rows with these values are returned. A number or an instant is written as in {@code 42} or
+   *     {@code 2027-01-31T12:00:00Z}
+   * @param prefix the prefix of the key, or of the key part that follows {@code within}. If that
+   *     key or part is a number or an instant, the prefix must be its whole value. The empty string
+   *     matches all rows
    * @param after the token from the previous page, or empty for the first page
    * @param limit the maximum number of rows, from 1 to {@link #MAX_PAGE_SIZE}
    * @return a stage that fails with an {@link IllegalArgumentException} if the key parts do not

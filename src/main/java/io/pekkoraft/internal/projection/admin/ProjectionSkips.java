@@ -45,7 +45,10 @@ public record ProjectionSkips(
   private static final int PARALLEL_LOOKUPS = 8;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  /** Returns the skipped events that are listed for the given build, oldest first. */
+  /**
+   * Returns the skipped events of the given build, oldest first. The stored list has a size limit,
+   * and skips beyond that limit are not included.
+   */
   public CompletionStage<List<SkippedEvent>> list(ProjectionState state) {
     var feeds = SourcePositions.of(state).stream().map(Position::feed).distinct().toList();
     var source = new FeedLookup(system, feeds);

@@ -106,7 +106,8 @@ public final class StoredTable {
             .byKey()
             .within(keyType.parseFirst(within).toArray());
     if (!prefix.isEmpty()) {
-      // A prefix is meaningful only for text, so a number or an instant must match completely.
+      // The prefix applies to the first part of the key after the parts in `within`. If that part
+      // is not text, but a number or an instant for example, it must match completely.
       var all = Stream.concat(within.stream(), Stream.of(prefix)).toList();
       var next = keyType.parseFirst(all).get(within.size());
       query = next instanceof String ? query.startingWith(next) : query.equalTo(next);

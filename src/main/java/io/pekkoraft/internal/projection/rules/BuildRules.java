@@ -113,9 +113,9 @@ final class BuildRules {
       }
       if (!ended.isEmpty()) {
         // Delete one key of each discarded build immediately, instead of leaving all keys to the
-        // sweep. A replica must remove deleted data from its files within a configured time, and
-        // starts counting that time when it applies the deletion of a key. This deletion therefore
-        // starts that time now.
+        // sweep. A replica must remove deleted data from its files within a configured time limit,
+        // which counts from the moment at which the replica applies the deletion of a key. This
+        // deletion makes the limit count from now, and not from the start of the sweep.
         ended.forEach(keys -> change.delete(keys.view()));
         change.put(sweepMark, sweepFrom.orElseThrow());
         change.followWith(MutationBuilder.FollowUp.SWEEP);
@@ -129,8 +129,9 @@ final class BuildRules {
    * replaces it with a build in which no instance has started reading. Otherwise the list is empty.
    * An instance is the part of a projection that has one {@code ProjectionId}.
    *
-   * <p>These sources are stored with the new build. Without them, the store could not detect that,
-   * for example, the instance for one of the tags has not started again.
+   * <p>These sources are stored with the new build, so that the store knows which sources that
+   * build still has to read. Until an instance starts to read such a source, the store retains the
+   * deleted events of the source, and the projection's status reports that no instance reads it.
    */
   private List<Feed> formerSourcesOf(Header next) {
     if (!next.exists() || next.buildNumber() == header.buildNumber()) {

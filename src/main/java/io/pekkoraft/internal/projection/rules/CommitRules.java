@@ -73,14 +73,14 @@ final class CommitRules {
    * The revision of the rows that the request writes. A later commit detects from a row's revision
    * whether the row has changed since it was read.
    *
-   * <p>The event store gives each write an increasing number, its offset, which is unrelated to the
-   * projection offsets that a commit stores. The revision is the offset of the Raft group's last
-   * write plus one. The offset of every earlier commit is at least as high as that commit's
-   * revision, so this revision is higher than all earlier revisions.
+   * <p>The event store gives each write an increasing number, its <em>store offset</em>, which is
+   * unrelated to the projection offsets that a commit stores. The revision is the store offset of
+   * the Raft group's last write plus one. The commit itself then gets a store offset that is at
+   * least as high as its revision. The next commit therefore has a higher revision.
    *
-   * <p>The request's own offset is not used as the revision, because the group's writer (the actor
-   * that proposes the writes) assigns it later, and the rows would then have to be encoded on that
-   * actor's thread.
+   * <p>The request's own store offset is not used as the revision, because the group's writer (the
+   * actor that proposes the writes) assigns it later, and the rows would then have to be encoded on
+   * that actor's thread.
    */
   private final long revision;
 
@@ -151,11 +151,12 @@ final class CommitRules {
     if (commit.transaction().isEmpty()) {
       return change -> addIfItFits(offsets, change);
     }
-    // A commit that does not fit into one Raft command is first stored in pieces, and then applied
-    // (see ViewChange). The follow-up tells the caller what to do once such a commit is stored.
-    // SWEEP replies, and applies the pieces in the background. REPEAT_AND_SWEEP first executes the
-    // request again. That is possible only if the commit has offsets, because the second execution
-    // recognizes from the stored offsets that the commit has already succeeded.
+    // A commit that does not fit into one Raft command is first stored in pieces, which are then
+    // applied (see ViewChange). The follow-up tells the group's writer what to do once the pieces
+    // are stored. With REPEAT_AND_SWEEP, the writer executes the request again. Any write first
+    // applies the remaining pieces, so the reply is sent only when the whole commit is applied.
+    // This needs offsets, because only they show the repeated request that the commit has already
+    // succeeded. With SWEEP, the writer replies at once, and applies the pieces in the background.
     var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new CommitRules(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
@@ -203,8 +204,8 @@ final class CommitRules {
    *
    * <p>There is a fast path for a run that was the last to change rows of the view. The reads of a
    * run reflect its previous commit, even if a follower served them (see {@link LocalReadRule}). If
-   * nobody else has changed a row since that commit, the rows are still as the run read them. They
-   * then have to be looked up again only if their index entries or their versions are needed.
+   * nobody else has changed a row since that commit, the rows are still as the run read them. Such
+   * a row has to be looked up again only if its index entries or its view version are needed.
    */
   private boolean validate(Transaction transaction, ViewState view) {
     var run = transaction.reservation().run();

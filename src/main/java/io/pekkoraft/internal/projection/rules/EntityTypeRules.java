@@ -12,8 +12,8 @@ import java.util.List;
 /**
  * Rejects changes to the entity types that a projection instance reads, if the change would lose
  * events or deliver them out of order. An instance is the part of a projection that has one {@code
- * ProjectionId}. {@link InstanceRules} applies these checks when an instance registers its sources
- * or takes over slices from another instance.
+ * ProjectionId}. {@link InstanceRules} applies these checks when an instance registers (records in
+ * the store which queries it reads) or takes over slices from another instance.
  *
  * <p>An instance has a single offset for all its entity types. Suppose that it has been reading
  * customers and orders, and that a new release of the application reads only customers. That
@@ -22,14 +22,15 @@ import java.util.List;
  * still runs the old release. Therefore entity types that have been read together must be read
  * together until the projection is rebuilt.
  *
- * @param state the state of one build (the projection's offsets and rows since its creation or a
- *     rebuild), with all instances
+ * @param state the state of one build (one pass of the projection over the events, from its
+ *     creation or from a rebuild), with all instances
  * @param key the key of the instance that wants to read the sources
  * @param sources the queries that the instance wants to read, such as slice ranges of entity types
  */
 record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   /**
-   * Checks that the instance reads its slices with the same entity types as before.
+   * Checks that the instance keeps all entity types that its slices have been read with. It may add
+   * an entity type, but not to slices that it takes over from another instance.
    *
    * @throws SequenceConflict if the instance would continue reading slices with fewer entity types
    *     than they have been read with, or if it would take slices over from another instance and
@@ -99,9 +100,9 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
 
   /**
    * Checks that the offset of an instance that adds an entity type has not advanced since the
-   * instance started. Before it registers, such an instance verifies that it needs no event of the
-   * added type up to its offset. If the offset has advanced since then, the instance could miss
-   * events of that type.
+   * instance started. The instance will read the added type only after its offset. When it starts,
+   * it therefore verifies that this is safe, for example because the type has no events up to that
+   * offset. If the offset has advanced since then, the instance could miss events of that type.
    *
    * @param checkedTo the offset that the instance had at the time of that verification
    * @throws SequenceConflict if another execution of the same instance, for example on a node with

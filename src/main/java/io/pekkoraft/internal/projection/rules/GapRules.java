@@ -15,14 +15,19 @@ import org.apache.pekko.Done;
  * projection since its creation or a rebuild). A build has a <em>gap</em> if deleted events were
  * physically removed from the store before the build had processed them.
  *
- * <p>The requests record three things:
+ * <p>There are three requests:
  *
  * <ul>
- *   <li>The build has missed events.
- *   <li>The application or an operator agrees that the build continues without the missing events,
- *       possibly before any event is known to be missing.
- *   <li>The build ignores the entities that were deleted as a whole up to a certain offset, so that
- *       their missing events are not a gap (see {@link SourceStarts}).
+ *   <li>{@link RecordGap} records that the build has a gap, and whether the application or an
+ *       operator accepts that the build continues without the missing events.
+ *   <li>{@link ChangeConsent} records that an operator agrees to a gap in advance, before any event
+ *       is known to be missing ({@code GIVE}). If a gap is found later, the same kind of request
+ *       turns that consent into an accepted gap ({@code USE}).
+ *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type: the point in the
+ *       store's order of writes at which the build begins to read it. The build ignores the
+ *       entities that an operator had deleted as a whole by then. It receives none of their events,
+ *       so it has no partial history of them, and their missing events are not a gap. See {@link
+ *       SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

@@ -17,21 +17,27 @@ import org.apache.pekko.Done;
 
 /**
  * Decides which instance of a projection reads which tags and slices. An instance is the part of a
- * projection that has one {@code ProjectionId}, and its <em>sources</em> are the queries that it
- * reads.
+ * projection that has one {@code ProjectionId}, and its <em>sources</em> are the queries of the
+ * event store that it reads. A projection may fill a <em>view</em>, which is a read model whose
+ * rows are kept in the event store.
  *
  * <p>If two instances read the same events, or if an instance continued from its offset with a
  * different query, events could be processed twice or not at all. These rules reject such
  * registrations. When the number of instances changes, {@link SliceHandover} moves slices between
  * the instances, and these rules store the result.
  *
- * @param state the state of one build (the projection's offsets and rows since its creation or a
- *     rebuild), with all instances
+ * <p>{@link #retire} marks an instance as <em>given up</em>, which means that an operator has
+ * declared that it no longer runs. {@code Instance.isRetired} means something else: other instances
+ * have taken over all its slices.
+ *
+ * @param state the state of one build (the projection's data since its creation or a rebuild), with
+ *     all instances
  */
 record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   /**
-   * Records an instance with its sources, and assigns to it the slices of these sources that are
-   * available.
+   * Records an instance with its sources, and assigns to it the slices of these sources that no
+   * other instance is using. A request without sources keeps the recorded sources, and only clears
+   * the mark that the instance is given up.
    */
   RequestDecision<Done> register(Register request) {
     var before = state.instanceOrNew(request.key());
@@ -85,11 +91,14 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Extends the {@link RequestDecision} for a commit in which an operator sets offsets. For slices
-   * that an instance has taken over, the store records how far the former owner had processed them,
-   * and the instance does not process those events again. If the operator moves the offset
-   * backward, the extended commit clears these positions, so that all slices go back to the new
-   * offset: see {@link SliceHandover#offsetSet}.
+   * Wraps the decision for a {@link Commit}, a request that stores offsets, in the case that an
+   * operator sets these offsets.
+   *
+   * <p>For slices that an instance has taken over, the store records how far the former owner had
+   * processed them, and the instance does not process those events again. If the operator moves the
+   * offset backward, the returned decision also clears these positions, so that all slices go back
+   * to the new offset; see {@link SliceHandover#offsetSet}. The offsets of partitions of an
+   * external source, such as Kafka, have no slices and need no adjustment.
    */
   RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {
     return change -> {
@@ -106,8 +115,8 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
 
   /**
    * Rejects an instance that switches to the events of another namespace (tenant). Two tenants with
-   * the same {@code ProjectionId} would share their rows and their offset, so each tenant would
-   * skip events when the other advances the offset.
+   * the same {@code ProjectionId} would share the view and the offset, so each tenant would skip
+   * events when the other advances the offset.
    */
   private void requireSameNamespace(Register request, Instance before) {
     var known = before.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
@@ -124,7 +133,8 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
    * Rejects the request if its sources overlap with those of a recorded instance in a way that
    * would repeat or miss events. An overlap between different slice ranges of one entity type is
    * allowed, because {@link SliceHandover} then moves the common slices from one instance to the
-   * other.
+   * other. A projection with a view may have no other overlap, because the view would get the
+   * common events twice or not at all.
    */
   private void requireNoOverlap(Register request, Instance other) {
     var isSameKey = other.key().equals(request.key());

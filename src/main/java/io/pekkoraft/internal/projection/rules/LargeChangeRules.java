@@ -10,19 +10,24 @@ import org.apache.pekko.Done;
 
 /**
  * Prevents requests from seeing a partially applied large change of a view (a set of tables that a
- * projection fills). A <em>large change</em> is a commit that does not fit into one Raft command.
- * It is committed atomically, but its rows are then written in several batches: see {@link
- * ViewChange}. Until the last batch has been written, reads of the view wait, and writes to the
- * projection first complete the change.
+ * projection fills). A projection commits its changed rows together with its new offsets. A
+ * <em>large change</em> is such a commit that does not fit into one Raft command. Its data is first
+ * stored in pieces that have no effect, and then a single write commits them all. Afterward, the
+ * pieces are applied to the rows in several batches, with one Raft command for each batch: see
+ * {@link ViewChange}. Until the last batch has been applied, reads of the view wait, and writes to
+ * the projection first complete the change.
  */
 final class LargeChangeRules {
   private LargeChangeRules() {}
 
   /**
    * Returns the {@link RequestDecision} that applies the next batch of an unfinished large change,
-   * or empty if there is no such change. Both the served build (the offsets and rows that readers
-   * use) and the build that a rebuild is filling are checked. The caller uses this decision before
-   * it handles any other write to the projection.
+   * or empty if there is no such change. The caller must execute the decision before it handles any
+   * other write to the projection.
+   *
+   * <p>A <em>build</em> is one set of the view's rows and offsets. During a rebuild, there are two:
+   * the served build, which readers use, and the new build that will replace it. The method checks
+   * both.
    */
   static Optional<RequestDecision<?>> finish(StoredBuild build) {
     return build.served().live().stream()
@@ -36,11 +41,12 @@ final class LargeChangeRules {
   /**
    * Returns true if a read must wait until a large change has been applied completely.
    *
-   * <p>Until then, only some of the rows have been changed, so all reads wait except those of the
-   * projection's state. That state still shows the offsets from before the change, which is
-   * acceptable for most of its readers. However, a linearizable read of the state of one instance
-   * (the part of a projection that has one {@code ProjectionId}) waits too. That instance may be
-   * about to resume from its offset, and would then process the events of the change again.
+   * <p>Until then, only some of the rows have been changed, so reads wait. The exception is {@link
+   * ReadProjection}, which reads no rows, but only the projection's bookkeeping data, such as its
+   * offsets. It still returns the offsets from before the change, which is acceptable for most
+   * callers. However, a linearizable {@code ReadProjection} for one instance (the part of a
+   * projection that has one {@code ProjectionId}) waits too. That instance may be about to resume
+   * from its offset, and would then process the events of the change again.
    */
   static boolean mustWait(Read<?> read, StoredBuild build) {
     if (read instanceof ReadProjection state) {

@@ -7,28 +7,32 @@ import java.util.Optional;
 
 /**
  * Decides whether a replica that may be behind its leader can serve the rows that the handler of a
- * view reads. A view is a set of tables in the event store that a projection's handler fills.
+ * view reads. A view is a set of tables in the event store that a projection's handler fills. In
+ * this file, a <em>commit</em> is the request that stores a handler's row changes together with its
+ * new offsets. A <em>run</em> is one execution of a projection instance, from its start until it
+ * stops or fails.
  *
- * <p>The leader validates the reads of each commit, so outdated rows normally cause only a conflict
- * and a retry. However, {@link CommitRules} relies on two assumptions. This rule checks both in the
- * same snapshot of the replica from which the rows are read:
+ * <p>The leader normally checks that the rows that a commit has read are unchanged, so outdated
+ * rows cause only a conflict and a retry. However, {@link CommitRules} takes two shortcuts in that
+ * check. They are safe only under the following conditions, which this rule checks in the same
+ * snapshot of the replica from which the rows are read:
  *
  * <ul>
- *   <li>A run (one execution of a projection instance, from its start until it stops or fails) sees
- *       its own earlier commits. If a run has set a counter to 7, and nobody else has changed a row
- *       since, the leader does not validate the run's reads. If the replica still had 6, the run
- *       would write 7 again, and one event would be lost.
- *   <li>A key range is read between two commits, and not while a commit is being applied in several
- *       batches (see {@link ViewChange}). The leader validates a range only by its number of rows
- *       and the highest revision among them, which identifies the last commit that wrote one of the
- *       rows. These two values may be the same in the middle of such a commit as after it.
+ *   <li>The replica has applied the run's last commit. The leader may skip its check if this run
+ *       was the last to change any row of the view. Suppose that the run has set a counter to 7,
+ *       and then reads 6 from a lagging replica. It would write 7 again, and one event would be
+ *       lost.
+ *   <li>The replica is not in the middle of a large commit, which is applied in several batches
+ *       (see {@link ViewChange}). For a key range, the leader compares only the number of rows and
+ *       which commit last wrote one of them. Both may be the same in the middle of a large commit
+ *       as after it.
  * </ul>
  *
- * <p>The replica's {@link StoredOffset} shows whether the replica has applied the run's last
- * commit. That record contains a revision, which counts the writes of the offset, and the unique
- * number of the run that wrote it. If the number is that of the reading run, the replica has also
- * applied the start of the run and of its build (the set of offsets and rows that the run writes).
- * The offset's revision alone would not prove this, because each build counts from 1 again.
+ * The replica's {@link StoredOffset} shows whether the first condition holds. That record contains
+ * the unique number of the run that wrote it, and a revision, which counts the writes of the
+ * offset. The number must be that of the reading run, and the revision at least that of the run's
+ * last commit. The revision alone would not be enough, because it counts from 1 again when the
+ * projection is rebuilt.
  */
 public final class LocalReadRule {
   private LocalReadRule() {}

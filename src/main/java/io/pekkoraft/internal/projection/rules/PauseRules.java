@@ -17,6 +17,7 @@ record PauseRules(StoredBuild build) {
     var state = build.state(request.key());
     var before = state.pauseOf(request.key());
     return change -> {
+      // Do nothing if another pause or resume has taken effect since the caller read the state.
       if (before.at() != request.basedOn()) {
         return before.isPaused();
       }

@@ -48,9 +48,9 @@ public record ProjectionContent(ReadHandle handle) {
   }
 
   /**
-   * Returns the content in which all committed changes of the projection's view are visible. This
-   * is needed because a commit that is too large for one Raft command may have been committed, but
-   * not yet applied to the rows.
+   * Returns the content in which all accepted changes of the projection's view are visible. This is
+   * needed because a change that is too large for one Raft command is first stored in pieces, and
+   * is applied to the rows only later.
    */
   private ProjectionContent whole(String projection) {
     return new ProjectionContent(LargeChangeRules.withWholeChanges(projection, handle));

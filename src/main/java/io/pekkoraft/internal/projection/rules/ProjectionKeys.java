@@ -19,23 +19,32 @@ import java.util.Arrays;
  *
  * <p>All keys of a projection contain the same Pekko Persistence slice, which is derived from its
  * name, so they are stored in one Raft group. Restores, backups and the scrub (the background
- * verification of stored data) treat them like the keys of an entity. The header record, which
- * names the current builds, has the key {@code j slice name}. The other keys have this layout, in
- * which single letters are literal bytes:
+ * verification of stored data) treat them like the keys of an entity. The header record has the key
+ * {@code j slice name}. It names the build that readers use and, during a rebuild, the build that
+ * is being filled. The other keys have this layout, in which single letters are literal bytes:
  *
  * <pre>
- * w slice name build v                the state of the view (tables, indexes, sizes)
- *                    e                the rejected instances: see {@link RejectionRules}
- *                    f                the tags and entity types that the previous build read
- *                    g                the record of missed events: see {@link GapRules}
- *                    n key            an instance
- *                    o key            the offset of an instance
- *                    p key            the offset of a partition of a source such as Kafka
- *                    r key            a row: see {@link RowKeys}
- *                    s                the summary of the skipped events: see {@link SkipRules}
- *                    t reference      a skipped event, identified by its instance and offset
- *                    x index-key key  an index entry, whose value is the row's key
+ * w slice name build v                    the state of the view (tables, indexes, sizes)
+ *                    e                    the instances that could not start because of a gap
+ *                    f                    the tags and entity types that the previous build read
+ *                    g                    the record of the build's gaps
+ *                    n instance           an instance
+ *                    o instance           the offset of an instance
+ *                    p partition          the offset of a partition of a source such as Kafka
+ *                    r row-key            a row
+ *                    s                    the summary of the skipped events
+ *                    t reference          a skipped event, identified by its instance and offset
+ *                    x index-key row-key  an index entry, whose value is the row's key
  * </pre>
+ *
+ * In this layout, {@code instance} is the key of the instance's {@code ProjectionId}. A {@code
+ * row-key} contains the name of a table and the row's key in that table. An {@code index-key}
+ * contains the id of an index and an indexed value (see {@link RowKeys}).
+ *
+ * <p>A build has a <em>gap</em> if deleted events were physically removed before it had read them
+ * (see {@link GapRules} and {@link RejectionRules}). A <em>skipped</em> event is one that the
+ * projection has read but deliberately not processed, for example because its handler failed on it
+ * (see {@link SkipRules}).
  */
 final class ProjectionKeys {
   static final byte[] HEADERS = {'j'};

@@ -144,9 +144,9 @@ final class ProjectionRecords {
 
   /**
    * Encodes the record of a projection's missed events, but omits its {@link
-   * ProjectionGap#rejections}. These name the projection instances that could not start because
-   * events of their source had been deleted, and are stored under a separate key: see {@link
-   * #encodeRejections}.
+   * ProjectionGap#rejections}. A rejection names a projection instance that could not start because
+   * events of its source had been deleted. The rejections are stored under a separate key: see
+   * {@link #encodeRejections}.
    */
   static byte[] encode(ProjectionGap gap) {
     return new RecordOutput()

@@ -39,9 +39,11 @@ import org.apache.pekko.Done;
  *
  * <p>This class selects the build that a request names, and passes the request to the rules class
  * that is responsible for it. A <em>build</em> consists of the offsets and rows of a projection
- * since it was created or since a rebuild started. If a commit that was too large for one Raft
- * command has not been applied completely, that commit is finished before any other write to the
- * same projection: see {@link LargeChangeRules}.
+ * since it was created or since a rebuild started.
+ *
+ * <p>A projection stores its changed rows and its new offsets together, in a <em>commit</em>. A
+ * commit that is too large for one Raft command is applied in several batches. Its remaining
+ * batches are applied before any other write to the same projection: see {@link LargeChangeRules}.
  */
 public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
   /** The interface through which the writers of the event store call these rules. */

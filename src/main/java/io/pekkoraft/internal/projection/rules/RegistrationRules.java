@@ -19,7 +19,12 @@ import org.apache.pekko.Done;
  * Handles the registration with which a projection instance starts. It decides whether the instance
  * may start, and records the tables, indexes and version that the instance's <em>release</em> (the
  * deployed version of the application) declares for the view, which is the set of tables that the
- * projection fills. {@link InstanceRules} decides which events the instance reads.
+ * projection fills. A projection may also have no view. {@link InstanceRules} decides which events
+ * the instance reads.
+ *
+ * <p>A <em>build</em> consists of a projection's offsets and the rows of its view. A
+ * <em>rebuild</em> starts a new build, which processes all events again. Readers see the rows of
+ * the old build until the rebuild has finished.
  *
  * <p>During a rolling update, different releases write to the same view. A release is rejected if
  * it would damage the view, for example because it declares a different key type for an existing
@@ -29,9 +34,9 @@ import org.apache.pekko.Done;
 record RegistrationRules(StoredBuild build) {
   RequestDecision<Registration> register(Register request) {
     if (!build.is(request.buildNumber())) {
-      // The build (the set of offsets and rows) that the request names has been discarded, for
-      // example by a rebuild. Record nothing and report no error, because the instance finds out
-      // when its first commit is rejected.
+      // The build that the request names has been discarded, for example by a rebuild. Record
+      // nothing and report no error, because the instance finds out when its first commit is
+      // rejected.
       return change -> new Registration(0, change.room());
     }
     if (build.header().origin() == Origin.OUTDATED) {
@@ -70,9 +75,10 @@ record RegistrationRules(StoredBuild build) {
       // Compute it again for all rows, because this release may have corrected the index function.
       return view.refilling(ids, offset);
     }
-    // Keep the stored list of indexes if all indexes of this instance are complete, that is, have
-    // entries for all rows. An index that only another release declares thus stays complete until
-    // this instance writes a row without an entry in it.
+    // An index is complete if it covers all rows. If all indexes that this instance declares are
+    // complete, keep the stored list of indexes. An index that only another release declares then
+    // stays complete until this instance writes a row. Otherwise, store this instance's list, so
+    // that its indexes are computed for the existing rows.
     return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 
@@ -111,10 +117,14 @@ record RegistrationRules(StoredBuild build) {
    * registering instance.
    *
    * <p>Each row records the view version that wrote it, and {@link CommitRules} rejects a commit in
-   * which an older release would overwrite a newer row. This method rejects the two cases that the
-   * check of the commits cannot protect against: a release that has different fields or tables
-   * under the same version, and a release that would fill the new rows of a rebuild with a lower
-   * version than that of the rows that readers currently see.
+   * which an older release would overwrite a newer row. That check misses two cases, so this method
+   * rejects the registration in them:
+   *
+   * <ul>
+   *   <li>The release has the same version as the newest release, but different fields or tables.
+   *   <li>The instance takes part in a rebuild, and its release has a lower version than the newest
+   *       release of the old build. The rebuild would replace newer rows with older ones.
+   * </ul>
    */
   private Release newestWith(Release own) {
     var newest = newestIn(build);
@@ -166,9 +176,11 @@ record RegistrationRules(StoredBuild build) {
 
   private void requireExactView(Register request, ProjectionState state) {
     var hasView = request.indexes().isPresent();
-    // The remedy is a rebuild, which processes all events again. If this instance has no view, the
-    // operator must also end the rebuild with --finish. Only instances with a view take part in the
-    // rebuild of a view, so the rebuild would not finish by itself.
+    // An instance must not add a view to a projection that already has offsets, nor run without the
+    // view that the projection has. In both cases, the view would lack events. The remedy is a
+    // rebuild. If this instance declares no view, the operator must also end the rebuild with
+    // --finish. Only instances with a view take part in the rebuild of a view, so the rebuild would
+    // not finish by itself.
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
             + build.name()

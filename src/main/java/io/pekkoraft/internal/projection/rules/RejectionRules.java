@@ -41,7 +41,11 @@ record RejectionRules(StoredBuild build) {
     return store(next);
   }
 
-  /** Removes the rejections that no longer apply when an instance registers the given sources. */
+  /**
+   * Removes the rejections that no longer apply when an instance starts. A starting instance
+   * <em>registers</em> its sources, that is, it tells the event store which tags or ranges of
+   * slices it reads.
+   */
   RequestDecision<Done> begin(String instance, List<Feed> sources) {
     return lift(it -> isLifted(it, instance, sources));
   }
@@ -51,9 +55,9 @@ record RejectionRules(StoredBuild build) {
    * sources. That is the case if the rejected instance itself registers at least one source, or if
    * the sources of another instance may overlap with the rejected source.
    *
-   * <p>After the number of instances has changed, the sources may cover only some of the rejected
-   * slices. If the instance for the remaining slices is rejected too, that instance stores its own
-   * rejection.
+   * <p>A partial overlap is enough. It occurs when the number of instances has changed, so that the
+   * slices of the rejected instance are divided among several instances. If one of those instances
+   * is rejected too, it stores its own rejection.
    */
   private static boolean isLifted(Rejection rejection, String instance, List<Feed> sources) {
     return sources.stream()

@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
  * since a rebuild started. Readers use the <em>served</em> build. While a view (the tables that a
- * projection fills) is being rebuilt, a second build is filled next to the served build.
+ * projection fills) is being rebuilt, a second build is filled next to the served build. An
+ * <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and is
+ * identified by the key of that id.
  *
- * <p>An object serves one request. It caches what it has read, so it must not be used after the
- * store has changed.
+ * <p>A {@code StoredBuild} serves one request. It caches what it has read, so it must not be used
+ * after the store has changed.
  */
 final class StoredBuild {
   private final String name;
@@ -64,8 +66,10 @@ final class StoredBuild {
   }
 
   /**
-   * Returns the names of the projections that are marked for a sweep, the background task that
-   * deletes the keys of discarded builds and finishes applying large commits.
+   * Returns the names of the projections that are marked for a sweep. A sweep is a background task
+   * that deletes the keys of discarded builds. It also applies the rest of a change to a view that
+   * was too large for one Raft command, and is therefore applied in several steps (see {@link
+   * LargeChangeRules}).
    */
   static List<String> listUnswept(ReadHandle store) {
     return names(store).stream()
@@ -181,18 +185,22 @@ final class StoredBuild {
   }
 
   /**
-   * Reads the record of the events that a build has missed or is allowed to miss. The keys may
-   * belong to any build, including one that has not started. An operator who forces a rebuild
-   * accepts that deleted events are missing, and that is written to this record before the new
-   * build starts.
+   * Reads the record of the events that a build has missed or is allowed to miss, because they were
+   * deleted before the build read them.
+   *
+   * @param buildKeys the storage keys of any build of this projection. The build need not have
+   *     started: if an operator forces a rebuild although events have been deleted, this consent is
+   *     recorded before the new build starts
    */
   ProjectionGap gapIn(ProjectionKeys buildKeys) {
     return store.get(buildKeys.gap()).map(ProjectionRecords::gap).orElse(ProjectionGap.NONE);
   }
 
   /**
-   * Returns the instances that could not start because events of their source had been deleted.
-   * These rejections are stored under a separate key, because every read of the view looks them up.
+   * Returns the instances that could not start because events of their source had been deleted. The
+   * application's reads of the view fail while there is such an instance, so each of these reads
+   * checks the list. The list is therefore stored apart from the rest of the {@link ProjectionGap},
+   * which these reads do not need.
    */
   List<ProjectionGap.Rejection> rejections() {
     return store.get(keys.rejections()).map(ProjectionRecords::rejections).orElse(List.of());
@@ -202,7 +210,9 @@ final class StoredBuild {
    * Returns the value of one record of a kind, or the values of all records of that kind if {@code
    * key} is empty.
    *
-   * @param kind returns the storage key for the key of an instance or partition
+   * @param key identifies the record among those of its kind, such as the key of an instance
+   * @param kind converts such a key to the record's storage key. For the empty string, it returns
+   *     the prefix that all storage keys of the kind share
    */
   private Stream<byte[]> values(Optional<String> key, Function<String, byte[]> kind) {
     if (key.isPresent()) {

@@ -23,10 +23,9 @@ import org.apache.pekko.Done;
  * and makes them take effect atomically even if they do not fit into one <em>batch</em>, which is
  * the set of mutations in one Raft command.
  *
- * <p>A large append of events can simply be written in several batches, because the events are
- * invisible until the entity's head record (its sequence numbers) is updated. That does not work
- * for rows, because they overwrite existing rows. A <em>large change</em> is therefore first
- * written as a redo log:
+ * <p>Rows overwrite existing rows, so simply writing them in several batches would expose a partial
+ * commit. A <em>large change</em>, which needs several batches, is therefore first written as a
+ * redo log:
  *
  * <ol>
  *   <li>The mutations are <em>staged</em>, that is, stored as the pieces of a {@link Blob} without
@@ -40,9 +39,10 @@ import org.apache.pekko.Done;
  * </ol>
  *
  * During the third step, reads of the view wait, and any write to the projection first continues
- * that step. A new writer also continues it, even after a restore, because the second step marks
- * the projection for a sweep (the writer's background cleanup). A change of 3 MiB needs about 17
- * batches for the first step and 20 for the third.
+ * that step. The second step also stores a mark that requests a sweep (the writer's background
+ * work) for the projection, and a sweep applies the remaining pieces. A new writer finds this mark
+ * in the data, so it finishes the change even after a restore from a backup. A change of 3 MiB
+ * needs about 17 batches for the first step and 20 for the third.
  */
 final class ViewChange {
   /**
@@ -156,9 +156,12 @@ final class ViewChange {
   }
 
   /**
-   * Applies the next pieces of an unfinished large change. This decision replaces that of the
-   * request that the writer is executing, so the writer afterwards executes that request again
-   * instead of responding to it.
+   * Returns a {@link RequestDecision} (a function that adds the mutations of one request to a
+   * batch) that applies the next pieces of an unfinished large change.
+   *
+   * <p>While such a change exists, each write or sweep of the projection runs this function instead
+   * of its own. The function therefore tells the writer to execute that request again instead of
+   * responding to it.
    */
   static RequestDecision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();

@@ -193,8 +193,9 @@ final class ViewRowReader {
   }
 
   /**
-   * Repeats a range read that a handler has made, in order to validate the handler's commit. Each
-   * row that is found is passed to {@code onRow}.
+   * Repeats a range read that the projection's handler has made. The handler's changes may be
+   * committed only if the rows that it has read are unchanged. Each row that is found is passed to
+   * {@code onRow}.
    *
    * @return a value that is equal to {@code read} if the rows in the range have not changed
    */

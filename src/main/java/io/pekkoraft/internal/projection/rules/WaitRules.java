@@ -22,25 +22,30 @@ import java.util.Optional;
 /**
  * Decides whether a view (a set of tables that a projection fills) includes the writes that a
  * reader is waiting for. The reader's {@link WaitGoal} is either a particular event or everything
- * that was acknowledged when the wait started. The rule examines the served build, that is, the
- * offsets and rows that readers currently use.
+ * that was acknowledged when the wait started. A <em>build</em> is one set of the view's rows and
+ * offsets. During a rebuild, a view has two builds. This class examines only the <em>served</em>
+ * build, which is the one that readers use.
  *
- * <p>It would be wrong to require that the offset of each projection instance has reached the
- * offset of the goal. An instance advances with the entries (events or durable states) of its own
- * feed (the tag or slice range that it reads), and that feed may be idle. The rule therefore looks
- * for the last entry of the feed up to the goal. For example, suppose that the goal is offset 900
- * and an instance is at 700. If its feed has no entry from 701 to 900, the instance is not behind.
- * If the last such entry is 820, the reader waits until the instance has committed 820.
+ * <p>Each instance of the projection reads the <em>entries</em> (events or durable states) of its
+ * own <em>feed</em>, which is a tag or a slice range. It would be wrong to require that the offset
+ * of each instance has reached the offset of the goal, because a feed may be idle. This class
+ * therefore looks for the last entry of the feed up to the goal. For example, suppose that the goal
+ * is offset 900 and an instance is at 700. If its feed has no entry from 701 to 900, the instance
+ * is not behind. If the last such entry is 820, the reader waits until the instance has committed
+ * 820.
  *
- * <p>The rule sees only the data of the Raft group that stores the view. It therefore leaves two
- * cases for the reader's node to decide: feeds that are stored in other Raft groups, and a view
- * that has passed the goal, but may have skipped some of its events or may have missed events that
- * were deleted.
+ * <p>This class sees only the data of the Raft group that stores the view. It leaves the decision
+ * to the reader's node if the feeds may have entries in other Raft groups. It also does so if the
+ * view is not behind, but may lack events. For example, the projection may have <em>skipped</em> an
+ * event on which its handler failed, or an event may have been deleted before the projection read
+ * it.
  */
 final class WaitRules {
   /**
-   * A part of the view's source, that is, one feed with the offset up to which it is processed,
-   * that must still be processed up to the offset {@code neededTo}.
+   * A feed in which the view has not reached the goal.
+   *
+   * @param part the feed, and the offset up to which the view has processed it
+   * @param neededTo the offset up to which the view must process the feed
    */
   private record Behind(Position part, long neededTo) {}
 
@@ -111,9 +116,10 @@ final class WaitRules {
   }
 
   /**
-   * Searches the group's data for a part of the source that has unprocessed entries up to the goal.
-   * The search is possible only if this group stores all events. It returns the part that is
-   * furthest behind, because the other parts will probably catch up earlier.
+   * Searches the group's data for a feed that has unprocessed entries up to the goal. The search is
+   * possible only if this group stores all events. The reader then waits for the returned feed. The
+   * method chooses the feed that is furthest behind, because the other feeds will probably have
+   * caught up by the end of that wait.
    */
   private Optional<Behind> foundToBeBehind(List<Position> open) {
     if (!request.isOnlyGroup()) {
@@ -129,9 +135,9 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if it is certain that the given parts of the source have no unprocessed events.
-   * Finding no unprocessed entries is not sufficient, because deleted events may have been removed
-   * from the store before the view read them.
+   * Returns true if it is certain that the view has missed nothing in the given feeds. Finding no
+   * unprocessed entries is not sufficient, because an event may have been deleted, and have
+   * disappeared from its feed, before the view read it.
    */
   private boolean hasNothingLeft(List<Position> open) {
     var needed = SourceStarts.neededAfter(state, open);
@@ -148,10 +154,12 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if the goal is an event, and the projection's list of skipped events may contain
-   * that event or an earlier event of its entity. The list is ignored for {@link WaitGoal.Current}.
-   * That goal covers all earlier writes, so a single skip would otherwise make every later wait of
-   * that kind fail.
+   * Returns true if the goal is an event, and the projection may have skipped that event or an
+   * earlier event of its entity. The projection keeps a list of its skips, but a record in that
+   * list does not always identify the event exactly.
+   *
+   * <p>The list is ignored for {@link WaitGoal.Current}. That goal covers all earlier writes, so a
+   * single skip would otherwise make every later wait of that kind fail.
    */
   private boolean hasSkipped() {
     return goal instanceof WaitGoal.Event event

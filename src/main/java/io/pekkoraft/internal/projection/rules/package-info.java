@@ -5,8 +5,9 @@
  *
  * <p>{@code ProjectionRules} is the entry point, and passes each request to the rules class that is
  * responsible for it. The rules read the stored state through {@code StoredBuild}. {@code
- * CommitRules} validates and stores the offsets and rows of one commit. {@code ProjectionKeys} and
- * {@code ProjectionRecords} define the storage format.
+ * CommitRules} handles a projection's <em>commit</em>, the request that stores its new offsets
+ * together with the rows that it has changed. {@code ProjectionKeys} and {@code ProjectionRecords}
+ * define the storage format.
  *
  * <p>Like the event store's own rules, these rules are deterministic. From a request and a
  * read-only handle to the data, they compute a result and a set of changes.

@@ -14,11 +14,12 @@ import org.apache.pekko.Done;
  * Lets a projection instance that fills a view (a set of tables in the event store) collect events
  * for up to 100 ms before it processes them, unless a reader is waiting for the view to catch up.
  *
- * <p>At 200 writes per second, each event would otherwise need its own response from the leader and
- * its own replicated commit, which doubles the cost of a write. So after each notification of new
- * events, the instance's query pauses its search for further events, and then delivers the events
- * of that pause together. A pause does not delay a backlog, and an event that follows a quiet
- * period is committed immediately.
+ * <p>The instance receives its events from a live query of the store. At 200 writes per second,
+ * each event would otherwise need its own response from the store and its own replicated commit to
+ * the view, which doubles the cost of a write. So each time the store notifies the query of new
+ * events, the query pauses, and afterwards delivers the events of that pause together. A pause
+ * delays only the events that are written after the notification. It therefore delays neither a
+ * backlog of older events nor the first event after a quiet period.
  *
  * <p>A reader on any node waits by sending a request to the leader of the view's Raft group, so
  * only that leader is aware of the reader. During a pause, the instance therefore keeps a {@link

@@ -29,14 +29,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Advances the stored offset of an idle {@link ProjectionRun} (one execution of a projection
- * instance) past entries that never reach its handler. An <em>entry</em> is a stored event or
- * durable state. An entry produces no envelope if an adapter or a filter in the source drops it, or
- * if it belongs to the slices of another instance.
+ * instance) past entries that never reach its handler. A run is <em>idle</em> if it has no
+ * uncommitted envelopes. An <em>entry</em> is a stored event or durable state. The application's
+ * source reads entries with queries of the event store, and turns them into envelopes. An entry
+ * produces no envelope if an adapter or a filter in the source drops it, or if it belongs to the
+ * slices of another instance.
  *
  * <p>Without this class, such entries would count as unprocessed until the next envelope is
- * committed. The status would show a lag, readers that wait for the projection's view (its tables
- * in the event store) to catch up would keep waiting, and deleted events would be retained for the
- * projection.
+ * committed. The status would show a lag, and readers that wait for the projection's view (its
+ * tables in the event store) to catch up would keep waiting. The store would also keep deleted
+ * events for longer, because it retains them for a projection that has not processed them yet.
  *
  * <p>An entry that a query has read but that has not arrived at the run may have been dropped, but
  * it may also still be inside a {@code mapAsync} stage of the application. The offset is therefore

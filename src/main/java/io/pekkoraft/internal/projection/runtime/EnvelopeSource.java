@@ -26,8 +26,8 @@ import scala.jdk.javaapi.OptionConverters;
  * @param open opens the stream of envelopes, given a function that reads the stored offset
  * @param initialOffset supplies the offset at which an instance starts if it has never stored an
  *     offset
- * @param acceptsGap true if an instance may start even though events of its source have been
- *     deleted
+ * @param acceptsGap true if an instance may start even though some events that it would have to
+ *     read have been deleted and are no longer stored
  */
 public record EnvelopeSource<O, E>(
     Object provider,

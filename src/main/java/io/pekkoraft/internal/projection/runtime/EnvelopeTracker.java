@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The run needs to know how large an envelope is, and whether a query can resume directly after
  * it. A query cannot do so if, for example, an event adapter has split one event into several
  * envelopes and this envelope is not the last of them. The application's source is opaque, and an
- * envelope contains neither fact. The event store's queries inside the source therefore report each
- * element that they deliver to this class, which matches the elements with the envelopes by their
+ * envelope contains neither fact. The event store's queries inside the source therefore notify this
+ * class of each element that they emit. This class matches the elements with the envelopes by their
  * offsets.
  *
  * <p>Only the run's stream calls {@link #receive}. The other methods are thread-safe, because the
@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 final class EnvelopeTracker<O, E> implements QueryObserver {
   /**
    * The maximum number of pending envelopes that are tracked individually. It bounds the memory
-   * usage if a handler's flow drops envelopes for a long time, so that nothing is committed.
+   * usage if a handler that is a stream {@code Flow} drops envelopes for a long time, so that
+   * nothing is committed.
    */
   private static final int MAX_PENDING = 4096;
 
@@ -53,17 +54,23 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private record Pending(long ordinal, long createdAt) {}
 
   /**
-   * Describes an offset after which a query cannot resume exactly. Such an offset belongs to a part
-   * of a split event for which no separate offset is available, so the part shares the offset with
-   * another element. The offset objects are kept so that these elements can be told apart by
+   * Describes an offset that several elements may share, so that a query cannot resume exactly
+   * after it.
+   *
+   * <p>The parts of a split event normally have offsets of their own. There are two exceptions, in
+   * which parts get the event's offset minus one. First, an event has only four offsets, so if it
+   * has more parts, all parts from the third to the second-to-last share one. Second, an event that
+   * was imported from another journal has only one offset, which goes to its last part. For
+   * example, if the imported event at offset 100 is split in two, its first part gets 99, which may
+   * also be the offset of the previous event.
+   *
+   * <p>The offset objects are kept so that elements with equal offsets can be told apart by
    * identity.
    *
    * @param event the offset of the whole event
-   * @param ofPart the offset object of the first such part
-   * @param ofEarlier the offset object of the element before that part if the two offsets are
-   *     equal, and otherwise null. That element may be a different event: the offsets of events
-   *     that were imported from another journal leave no room for parts, so all parts but the last
-   *     get the event's offset minus one
+   * @param ofPart the offset object of the first part that has no offset of its own
+   * @param ofEarlier the offset object of the element directly before that part if the two offsets
+   *     are equal, and otherwise null. In the example, that element is the event at 99
    */
   private record SharedOffset(long event, Object ofPart, @Nullable Object ofEarlier) {}
 
@@ -183,15 +190,15 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     if (previous != null && !repeatsOffset) {
       sharedOffsets.remove(previous.offset());
     }
-    // Find out whether the envelope is a part without an offset of its own. If the source buffers
-    // elements, the query may already have delivered such a part while this envelope is still the
-    // earlier element with an equal offset (see SharedOffset). Recognize the earlier element by the
-    // identity of its offset object.
+    // Find out whether the envelope is a part without an offset of its own. An entry in
+    // sharedOffsets does not prove that: if the source buffers elements, the query runs ahead, and
+    // this envelope may be the element before that part, which has an equal offset. Recognize that
+    // element by the identity of its offset object (SharedOffset.ofEarlier).
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
-    // If the source has copied the offset object, identity does not help, and the first envelope
-    // with this offset may still be the earlier element. Do not attribute that envelope to the
-    // split event.
+    // If the source has copied the offset object, it is identical to neither ofEarlier nor ofPart.
+    // The first envelope with this offset may then be the element before the part, so do not
+    // attribute it to the split event.
     var partOf =
         shared
             .filter(it -> it.ofEarlier() == null || it.ofPart() == offset || repeatsOffset)

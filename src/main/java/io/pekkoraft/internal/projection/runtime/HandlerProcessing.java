@@ -169,11 +169,13 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
      * whole. If Pekko's {@code HandlerRecoveryStrategy} would skip it, it is split in half
      * repeatedly, so that only the envelopes that fail on their own are skipped.
      *
-     * @param isSearch true if an operator has requested to skip the first envelope of the original
-     *     group, which is the envelope at which the failure of a group is reported. A failing group
-     *     is then split regardless of the strategy, in order to find the envelope that fails. If
-     *     that is not the requested envelope, the strategy applies to it, which may fail the
-     *     projection instance
+     * <p>The failure of a group is reported at its first envelope. An operator therefore asks to
+     * skip that envelope, even if a later envelope is the cause.
+     *
+     * @param isSearch true if an operator has asked to skip the first envelope of the original
+     *     group. A failing group is then split regardless of the strategy, in order to find the
+     *     envelope that fails. If the operator has not asked to skip the failing envelope, the
+     *     strategy applies to it, which may fail the projection instance
      */
     CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {

@@ -50,8 +50,8 @@ final class HandlerRecovery<E> {
 
   /**
    * Calls the handler, with retries as the strategy allows. The returned stage completes with empty
-   * if an attempt has succeeded, and with a skip record if the envelope is to be skipped. The stage
-   * fails if the run must terminate.
+   * if an attempt has succeeded. If the envelope is to be skipped, the stage completes with the
+   * record for the projection's list of skipped events. The stage fails if the run must terminate.
    */
   CompletionStage<Optional<SkipRecord>> apply(ReceivedEnvelope<E> envelope, Attempt attempt) {
     var result = new CompletableFuture<Optional<SkipRecord>>();
@@ -99,10 +99,11 @@ final class HandlerRecovery<E> {
     }
     var isOrdered = run.skips.isOrdered(envelope);
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
-    // While a skip that an operator has ordered is not committed yet, report only a failure that
-    // ends the run. The operator's command watches the reported failures (see ProjectionSkips). If
-    // it saw a failure at a later envelope before it saw the stored skip, it would conclude that
-    // the event to skip had been processed.
+    // After the run has skipped an envelope at an operator's order, it continues with later
+    // envelopes before it commits the skip. Until that commit, report only a failure that ends the
+    // run. The reason is that ProjectionSkips, which waits for the skip on the operator's behalf,
+    // watches the reported failures. If it saw a failure at a later envelope but no committed skip,
+    // it would wrongly tell the operator that the envelope was processed instead of skipped.
     if (endsRun || !run.skips.hasUnstoredOrder()) {
       run.report(
           new InstanceProgress.EnvelopeFailed(

@@ -43,22 +43,25 @@ import org.slf4j.LoggerFactory;
  * starting    the stored state                     running, or waiting
  * running     the run to terminate                 backingOff before a restart, else ended
  *             a directive                          restarting
+ *             a request to stop                    stopping
  * restarting  the run to terminate                 starting
  * backingOff  the delay to elapse, or a directive  starting
  * ended       a directive                          starting
- * waiting     its reason (such as a drop) to end   starting
+ * waiting     a state that allows a run            starting
  * stopping    the run to terminate                 the actor stops
  * </pre>
  *
- * <p>A <em>directive</em> is a change of the projection's stored state that requires a restart (see
+ * A <em>directive</em> is a change of the projection's stored state that requires a restart (see
  * {@link InstanceDirectives}). For example, an operator may pause the projection, drop (remove) it,
  * or rebuild it so that it processes all events again. The actor polls the stored state once per
  * second. A paused instance is in the phase {@code running}, with a run that reads nothing, as in
- * Pekko's own projections.
+ * Pekko's own projections. An instance of a dropped projection is in the phase {@code waiting}
+ * until a newly started instance creates the projection again.
  *
  * <p>An instance that fills a view (a set of tables in the event store) has two actors, so that it
- * can update the old and the new rows independently during a rebuild. Each actor sees only the
- * build (the set of offsets and rows) that its {@link BuildSelector} selects.
+ * can update the old and the new rows independently during a rebuild. The old rows with their
+ * offsets form one <em>build</em>, and the new rows with their offsets form another. Each actor
+ * sees only the build that its {@link BuildSelector} selects.
  *
  * <p>An actor starts a run only after its previous run has terminated, so the handlers of its runs
  * never overlap. The actor does not call application code, so it stays responsive while a handler
@@ -68,8 +71,9 @@ final class InstanceActor<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceActor.class);
 
   /**
-   * The interval at which an instance checks whether it has been paused or rebuilt. The read may be
-   * stale, so that idle instances cause no messages between the peers of the Raft group.
+   * The interval at which an instance checks whether it has been paused or rebuilt. The check
+   * accepts a stale state, because a linearizable read would cause messages between Raft peers even
+   * while the instance is idle.
    */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -121,8 +125,9 @@ final class InstanceActor<O, E> {
 
   /**
    * The first stored state that the instance read, or null until the store has responded. It shows
-   * whether the projection was dropped (removed by an operator) before or after this actor started:
-   * see {@link InstanceDirectives#reasonToWait}.
+   * whether a drop of the projection came before or after the start of this actor. After an earlier
+   * drop, the instance creates the projection again. After a later drop, it waits, so that it does
+   * not undo the drop (see {@link InstanceDirectives#reasonToWait}).
    */
   private @Nullable ProjectionState first;
 
@@ -241,8 +246,8 @@ final class InstanceActor<O, E> {
   /**
    * The phase in which the run processes envelopes.
    *
-   * @param upkeep the run's current background work, such as filling an index. Polled states are
-   *     not passed to the run until this work has completed
+   * @param upkeep the run's current background work, such as filling a new index of the view.
+   *     Polled states are not passed to the run until this work has completed
    */
   private Behavior<Message> running(ProjectionRun<O, E> run, CompletableFuture<?> upkeep) {
     return withRun(
@@ -420,12 +425,13 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * Reads the stored state, and tries again to acquire any slices that the instance is waiting to
-   * take over from another instance (see {@code SliceHandover}).
+   * Reads the stored state, and tries again to acquire any slices that another instance still owns.
+   * Slices move between instances when the number of instances changes (see {@code SliceHandover}).
    *
    * <p>The read may be stale. If the response is missing a write that this instance has already
-   * seen, then either the responding replica is behind, or the write was lost when the group was
-   * recovered after losing its quorum. A second, linearizable read distinguishes the two cases.
+   * seen, then either the responding replica is behind, or the write is lost. A write can be lost
+   * if the Raft group that stores the state is recovered after losing its quorum. A second,
+   * linearizable read distinguishes the two cases.
    */
   private Behavior<Message> poll() {
     var key = Optional.of(id.key());

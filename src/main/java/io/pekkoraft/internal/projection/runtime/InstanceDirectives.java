@@ -6,22 +6,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a projection instance must restart or wait, based on the projection's stored
- * state. {@link InstanceActor} applies these rules to the state that it polls.
+ * Decides whether a projection instance (the part of a projection that has one {@code
+ * ProjectionId}) must restart or wait, based on the projection's stored state. {@link
+ * InstanceActor} applies these rules to the state that it polls.
  *
  * <p>An operator cannot send a command to an instance directly, because the instance may be running
  * on any node, or on none. The operator changes the stored state instead, for example by pausing
  * the projection, and each instance compares the new state with the state in which it started. Such
  * a change is called a <em>directive</em>.
  *
- * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
- * since a rebuild started. Dropping or rebuilding a projection leads to a higher build number.
+ * <p>A projection may fill a <em>view</em>, which is a set of tables in the event store. A
+ * <em>build</em> consists of the projection's offsets and the view's rows since the projection was
+ * created or since a rebuild started. Dropping or rebuilding a projection leads to a higher build
+ * number.
  */
 final class InstanceDirectives {
   /**
-   * The reason why an instance does not start a run (one execution of its stream and handler).
-   * While an {@link InstanceActor} waits for such a reason, its node omits that actor from the
-   * reports for the projection status.
+   * The reason why an instance does not start a run (one execution of its stream and handler). An
+   * {@link InstanceActor} that waits for such a reason does not contribute to the projection status
+   * that operators see.
    */
   enum Wait {
     /**
@@ -32,8 +35,10 @@ final class InstanceDirectives {
         "was dropped. When any of its instances starts again, all instances start from the"
             + " beginning."),
     /**
-     * The only current build belongs to the other of the instance's two actors (see {@link
-     * BuildSelector}), so this actor has no work until a rebuild starts.
+     * This actor has no build to work on. An instance that fills a view has two actors, so that it
+     * can update the old and the new build independently during a rebuild. One actor takes the
+     * builds with even numbers, and the other takes those with odd numbers (see {@link
+     * BuildSelector}). Outside a rebuild there is only one build, so one of the actors waits.
      */
     OTHER_LANE("waits for a rebuild."),
     /**
@@ -53,12 +58,14 @@ final class InstanceDirectives {
   private InstanceDirectives() {}
 
   /**
-   * Returns true if a directive has been issued since the instance last started: a rebuild, a
-   * rollback (which lets an older release of the application overwrite newer rows), a drop, an
-   * order to skip an event, a pause or a resume. Resuming an instance that is not paused is also a
-   * directive, with which an operator restarts a failed instance without waiting for its back-off
-   * delay. An instance must also restart if it has taken over slices from another instance, or has
-   * lost slices to one.
+   * Returns true if a directive has been issued since the instance last started. The directives are
+   * a rebuild, a drop, an order to skip an event, a pause, a resume and a rollback. A rollback
+   * lowers the stored version number of the view, so that an older release of the application may
+   * write to the view again. A resume counts even if the instance is not paused, so that an
+   * operator can restart a failed instance without waiting for its back-off delay.
+   *
+   * <p>Also returns true if the instance has taken over slices from another instance, or has lost
+   * slices to one.
    *
    * @param begunIn the state in which the instance last started
    */

@@ -50,9 +50,9 @@ final class InstanceProgress {
   record UpkeepFailed(Throwable cause) implements Event {}
 
   /**
-   * The number of times that the {@link InstanceActor}, which checks about once a second, must find
-   * a run without uncommitted envelopes before the instance is considered to have recovered from
-   * earlier failures.
+   * The number of idle checks after which the failures of the instance are forgotten, as they are
+   * after a commit. The {@link InstanceActor} checks the run about once a second. A check is idle
+   * if the run has no uncommitted envelopes.
    */
   private static final int IDLE_POLLS = 60;
 
@@ -136,7 +136,7 @@ final class InstanceProgress {
                 located.map(EnvelopeFailed::offset)));
   }
 
-  /** Records that the actor's periodic check has found the run without uncommitted envelopes. */
+  /** Records that the run had no uncommitted envelopes at the actor's periodic check. */
   void wasIdle() {
     if (++idlePolls >= IDLE_POLLS) {
       forgetFailures();

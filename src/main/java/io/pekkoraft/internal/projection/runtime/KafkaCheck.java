@@ -23,10 +23,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * offsets of its consumer group specify, until its source has looked up the stored offsets. With
  * {@code auto.offset.reset=latest}, for example, it would jump over unprocessed records.
  *
- * <p>The offsets of the records do not reveal that records were skipped, because transactions and
- * compaction also leave gaps between offsets. Nor do they distinguish a redelivery from a topic
- * that has been deleted and created again. This class therefore inspects the consumer's settings
- * and queries the broker.
+ * <p>A forward jump in the offsets does not prove that records were skipped, because transactions
+ * and compaction also leave gaps between offsets. A backward jump is ambiguous too: it may be a
+ * redelivery, or the topic may have been deleted and created again. This class therefore inspects
+ * the consumer's settings and queries the broker.
  *
  * <p>The methods block. The steps of a run call them sequentially.
  */
@@ -67,8 +67,9 @@ final class KafkaCheck {
   /**
    * Creates the check for one run.
    *
-   * @param position supplies the offset after which the run accepts records
-   * @param recordGap records in the event store that the projection has missed records
+   * @param position supplies the offset after which the source must continue. The run treats the
+   *     Kafka records up to that offset as already processed
+   * @param recordGap notes in the event store that the projection has missed Kafka records
    */
   KafkaCheck(Supplier<Optional<Object>> position, Runnable recordGap) {
     this.position = position;

@@ -34,10 +34,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>A source with a {@link MergeableOffset}, such as Kafka's, has a separate offset for each
  * partition, and partitions move between the instances while they are running. After such a
  * rebalance, the source may deliver a partition from its beginning, or from an offset that the
- * source read before another instance advanced it. The store would accept commits for those
- * envelopes if this run already knows the latest revision. The run therefore drops envelopes that
- * are not beyond the <em>position</em> of their partition, which is the latest delivered offset or
- * else the stored offset.
+ * source read before another instance advanced it. Those envelopes have already been processed. The
+ * revisions do not prevent a second commit for them, because this run may already know the latest
+ * revision. The run therefore drops envelopes that are not beyond the <em>position</em> of their
+ * partition, which is the latest delivered offset or else the stored offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the
@@ -93,8 +93,9 @@ final class KnownOffsets {
   private @Nullable Delivery lastDelivery;
 
   /**
-   * Creates the offsets of a run, which are serialized by the given store.
+   * Creates an object that knows no offsets yet.
    *
+   * @param store serializes and deserializes the offsets
    * @param key the key of the instance's {@code ProjectionId}
    * @param isExact false if an envelope may be processed more than once. The offset of a partition
    *     is then committed without the check of its revision, so the partition can move to another
@@ -154,9 +155,10 @@ final class KnownOffsets {
    * Returns true if this run may replace its known offset of a partition with an offset that
    * another run has stored.
    *
-   * <p>Envelopes that are waiting for their commit in this run may be among those that the other
-   * run has already committed. Unless envelopes may be processed more than once, the run must then
-   * keep the old revision, so that the store rejects their commit.
+   * <p>This run may have received envelopes that it has not committed yet, and the other run may
+   * already have committed the same envelopes. This run must then keep the old revision, so that
+   * the store rejects its commit. That is not necessary if envelopes may be processed more than
+   * once.
    */
   private boolean mayAdopt(Name name, @Nullable Object offset) {
     var last = received.get(name);
@@ -305,8 +307,7 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns the offset records that a run must commit after it has processed the envelopes with the
-   * given offsets.
+   * Returns what a run must commit after it has processed the envelopes with the given offsets.
    *
    * @param run the number that identifies the run
    */
@@ -326,8 +327,8 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns the offset records that an operator must commit to clear the offsets, so that the
-   * instance starts again with the first envelope.
+   * Returns what an operator must commit to clear the offsets, so that the instance starts again
+   * with the first envelope.
    */
   synchronized List<StoredOffset> cleared() {
     var usesPartitions = storedOrInitial(own).value().isEmpty();

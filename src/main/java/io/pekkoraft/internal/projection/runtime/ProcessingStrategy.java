@@ -87,6 +87,12 @@ public abstract class ProcessingStrategy<E> {
    */
   void check(ProjectionId id) {}
 
+  /**
+   * Creates the handler and the stream stages for one run.
+   *
+   * @param isStepwise true if a view must commit its envelopes one by one, so that a test can
+   *     observe each commit
+   */
   abstract Started<E> create(ProjectionRun<?, E> run, boolean isStepwise);
 
   Guarantee guarantee() {

@@ -67,18 +67,21 @@ import scala.concurrent.ExecutionContextExecutor;
  * <p>A run performs these steps in order:
  *
  * <ol>
- *   <li>It registers in the event store, and stores the initial offset if the instance is new.
+ *   <li>It records its instance in the event store, and stores the initial offset if the instance
+ *       is new.
  *   <li>It starts the handler.
  *   <li>It opens the source at the stored offset, and streams the envelopes through the {@link
  *       ProcessingStrategy}.
  *   <li>When the stream has drained and the handler's last call has returned, it stops the handler.
  * </ol>
  *
- * <p>A run belongs to one <em>build</em>, that is, to the offsets and rows that the projection has
- * had since it was created or since a rebuild started. The rows belong to the projection's
+ * A run belongs to one <em>build</em>, that is, to the offsets and rows that the projection has had
+ * since it was created or since a rebuild started. The rows belong to the projection's
  * <em>view</em>, a set of tables in the event store, if the projection has a view. The run also
  * records in the store which <em>feeds</em> its source reads. A feed is the ordered sequence of
- * entries that a query reads, such as all events with one tag.
+ * entries that a query reads, such as all events with one tag. If a source reads by slices, the
+ * store records which instance <em>owns</em> each slice, and one instance can take over slices from
+ * another.
  *
  * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
  * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
@@ -132,9 +135,9 @@ final class ProjectionRun<O, E> {
       new AtomicReference<>(CompletableFuture.completedStage(Done.done()));
 
   /**
-   * The write that records in the store that the projection has missed events, after an envelope
-   * that arrived out of order may have been lost. The stage is already complete if there has been
-   * no such write. See {@link #verifyOrder}.
+   * Completes when the store has recorded that the projection may have lost an event. {@link
+   * #verifyOrder} explains how such a loss happens. The stage is already complete if no loss has
+   * been detected.
    */
   private volatile CompletionStage<?> lossRecorded = CompletableFuture.completedStage(Done.done());
 
@@ -330,13 +333,13 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Handles a failure to obtain the initial offset. If no instance owns slices, the returned stage
-   * fails. Otherwise it completes with the failure, which is thrown later if an envelope arrives.
+   * Handles a failure to obtain the initial offset. An instance that takes over slices from another
+   * instance needs no initial offset, and the table from which the application reads that offset
+   * may have been removed long ago. The failure is therefore postponed while a takeover is
+   * possible: the returned stage completes with the failure, and the run throws it only if an
+   * envelope arrives. A takeover restarts the instance before then (see {@link #sharesOf}).
    *
-   * <p>The failure is postponed because an instance that takes over slices from another instance
-   * needs no initial offset, and the table from which the application reads that offset may have
-   * been removed long ago. Such a handover restarts the instance before this run receives an
-   * envelope (see {@link #sharesOf}).
+   * <p>If no instance owns slices, there is nothing to take over, and the returned stage fails.
    */
   private CompletionStage<Optional<Throwable>> postponeIfSlicesMayMove(Throwable failure) {
     return stored
@@ -460,9 +463,9 @@ final class ProjectionRun<O, E> {
    * <p>The source is not asked to verify a {@code MergeableOffset}, which holds the offsets of
    * partitions. The verification of Kafka's source is meant to reject partitions that have moved to
    * another instance, but it also rejects offsets of partitions that are still assigned to this
-   * instance, so those records would be lost. If a partition really has moved to another instance
-   * and records must not be processed twice, the store lets only one of the two instances commit a
-   * record (see {@link KnownOffsets}).
+   * instance, so those records would be lost. Without the verification, two instances may receive
+   * the same record after a partition has moved. If the projection's delivery guarantee forbids
+   * repetition, the store lets only one of them commit the record (see {@link KnownOffsets}).
    */
   @SuppressWarnings("unchecked") // The source extracted the offset, so its type is O.
   private boolean isVerified(ReceivedEnvelope<E> received) {
@@ -481,9 +484,9 @@ final class ProjectionRun<O, E> {
       return false;
     } else {
       verifyOrder(() -> order.verify(received));
-      // Mark the envelope as pending before recording its offset. Otherwise DroppedEntries, which
-      // advances the stored offset while no envelope is pending, could treat the offset as
-      // processed.
+      // Mark the envelope as pending before recording its offset. While no envelope is pending,
+      // DroppedEntries advances the stored offset past events that the source has filtered out.
+      // With the opposite order, it could also advance the offset past this unprocessed envelope.
       intake.accept(received);
       offsets.receive(offset);
     }
@@ -491,8 +494,12 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Runs a check of the envelope order (see {@link #order}). If the check throws a violation, this
-   * method stops the run and rethrows the violation.
+   * Runs a check of the envelope order (see {@link SourceOrder}). If the check throws a violation,
+   * this method stops the run and rethrows the violation.
+   *
+   * <p>The order matters because the next run continues after the stored offset. For example, if
+   * envelope 5 arrives after a commit has stored offset 10, no run will ever process envelope 5.
+   * This method records such a loss in the store.
    */
   void verifyOrder(Runnable check) {
     try {
@@ -645,10 +652,16 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Returns a stage that completes when the run may commit. No row or offset may change earlier,
-   * because the store may still reject the feeds that the source reads (see {@link
-   * RecordedSources}), and {@link DroppedEntries} may be advancing the stored offset. Callbacks on
-   * the stage run on the run's executor.
+   * Returns a stage that completes when the run may commit. Callbacks on the stage run on the run's
+   * executor. No row or offset may change before two other writes have completed:
+   *
+   * <ul>
+   *   <li>The write that records the feeds of the source, because the store may reject them (see
+   *       {@link RecordedSources}).
+   *   <li>Any write of the offset by {@link DroppedEntries}. While the run is idle, that class
+   *       advances the stored offset past events that produce no envelope, for example because the
+   *       source filters them out.
+   * </ul>
    */
   CompletionStage<?> sourcesRecorded() {
     return backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));
@@ -685,8 +698,8 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the offsets of processed envelopes. The same commit records the skipped envelopes that
-   * these offsets pass.
+   * Stores the offsets of processed envelopes. If the run has skipped events up to these offsets,
+   * the same commit records those skips.
    */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();
@@ -707,8 +720,8 @@ final class ProjectionRun<O, E> {
    * Returns the offset records that a commit must store to mark the envelopes with the given
    * offsets as processed.
    *
-   * @throws Interrupted if {@link #order} has meanwhile detected that the commit could lose an
-   *     event
+   * @throws Interrupted if envelopes have arrived out of order, so that the commit could store an
+   *     offset beyond an unprocessed envelope (see {@link #verifyOrder})
    */
   List<StoredOffset> offsetsToCommit(List<Object> processed) {
     if (!processed.isEmpty() && !order.tryCommit(processed.get(processed.size() - 1))) {
@@ -764,9 +777,9 @@ final class ProjectionRun<O, E> {
 
   /**
    * Returns a stage with the same result as {@code stage} whose callbacks run on the run's
-   * executor. Without this, the application's code could run on the thread that completes {@code
-   * stage}, and block the store or the entities. A stage that is already complete is returned
-   * without a thread switch, so this method must itself be called on the executor.
+   * executor. Without this, the application's code could block the thread that completes {@code
+   * stage}, which the event store or persistent actors may need. A stage that is already complete
+   * is returned without a thread switch, so this method must itself be called on the executor.
    */
   <T> CompletionStage<T> backOnExecutor(CompletionStage<T> stage) {
     var future = stage.toCompletableFuture();

@@ -10,15 +10,18 @@ import org.apache.pekko.projection.ProjectionContext;
  * An envelope that a {@link ProjectionRun} has received from its source, with the information that
  * the run needs to commit or skip it.
  *
- * <p>An event adapter can split one stored event into several envelopes, called parts. Some parts
- * have no offset from which a query could resume exactly after them. Such a part shares its offset
- * with another part, or with the preceding event.
+ * <p>An event adapter can split one stored event into several envelopes, called parts. The last
+ * part has the event's offset, and the earlier parts normally have the offsets just below it, which
+ * are reserved for this purpose. An event reserves only three such offsets, and an event whose
+ * offset was imported from another journal reserves none. A part for which no offset is left gets
+ * the event's offset minus one. It therefore has no offset of its own: it may share that offset
+ * with other parts, or with the preceding event.
  *
  * @param ordinal the number of envelopes that the run received before this one
- * @param isPlaceToResume false if a source that restarts from this envelope's offset would deliver
- *     the envelope again
- * @param partOf the offset of the whole event, if this envelope is a part without an offset of its
- *     own. It identifies the event, which the shared offset cannot do
+ * @param isPlaceToResume false if this envelope is, or may be, a part without an offset of its own.
+ *     A source that restarts from the offset of such a part would deliver the part again
+ * @param partOf the offset of the whole event, if this envelope is known to be a part without an
+ *     offset of its own. It identifies the event, which the shared offset cannot do
  * @param bytes the approximate size of the envelope, or 0 if it does not come from this event store
  * @param entry the stored event or durable state from which the envelope was created, if it is
  *     known
@@ -33,8 +36,9 @@ record ReceivedEnvelope<E>(
     Optional<FeedPage.Entry> entry)
     implements ProjectionContext {
   /**
-   * Returns the envelope's offset in the text form that the status and the list of skipped
-   * envelopes use.
+   * Returns the text that identifies the envelope in the projection's failure reports and in its
+   * list of skipped envelopes. The text is {@link #partOf} if that is present, and otherwise the
+   * envelope's offset.
    */
   String reference() {
     return partOf

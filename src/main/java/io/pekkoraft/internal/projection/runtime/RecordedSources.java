@@ -45,8 +45,9 @@ final class RecordedSources {
   private final Queue<List<Feed>> unrecorded = new ConcurrentLinkedQueue<>();
 
   /**
-   * The feeds that the run has written once the latest write has completed. Each write contains the
-   * run's whole list, so it waits for the previous write and extends that write's result.
+   * Completes when the latest write has finished, with all feeds that the run has written so far.
+   * Each write contains the run's whole list, so it waits for the previous write and extends that
+   * write's result.
    */
   private final AtomicReference<CompletionStage<List<Feed>>> latest =
       new AtomicReference<>(CompletableFuture.completedStage(List.of()));

@@ -96,10 +96,11 @@ final class RunSkips {
 
   /**
    * Records that all the given envelopes are skipped, because they cannot be committed separately.
-   * They are normally the parts into which an event adapter has split one event. They can also
-   * include the next event, for example if the source has filtered out the last part, which would
-   * have completed the first event. One record is therefore added for each distinct {@link
-   * ReceivedEnvelope#reference}, the text that identifies an event in the list.
+   * They are normally the parts into which an event adapter has split one event, and a source
+   * cannot resume between such parts. If the source has filtered out the last part, it cannot
+   * resume until after a later event, so the envelopes then belong to several events. One record is
+   * therefore added for each distinct {@link ReceivedEnvelope#reference}, the text that identifies
+   * an event in the store's list of skipped envelopes.
    */
   void addEach(List<? extends ReceivedEnvelope<?>> envelopes, SkipRecord skip) {
     var references = new HashSet<String>();
@@ -114,8 +115,9 @@ final class RunSkips {
   }
 
   /**
-   * Adds a record which states that the instance starts after the given offset, and so does not
-   * process the earlier events. The caller must then store the offset.
+   * Adds a record which states that the instance starts after the given initial offset, and so does
+   * not process the earlier events. The record shows operators that these events are missing. The
+   * caller must then store the offset.
    */
   void addMove(Object offset) {
     var text = OffsetInspector.textOf(offset, /* showsData= */ true);
@@ -129,10 +131,11 @@ final class RunSkips {
 
   /**
    * Decides whether a stored event or durable state that cannot be deserialized is skipped. If an
-   * operator has requested the skip, or the setting {@code skip-unreadable} lists the entry, this
-   * method records the skip and returns true. Otherwise it reports the failure to the instance's
-   * actor and returns false. See {@link
-   * io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}.
+   * operator has requested the skip, or {@code isListed} is true, this method records the skip and
+   * returns true. Otherwise it reports the failure to the instance's actor and returns false. See
+   * {@link io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}.
+   *
+   * @param isListed true if the setting {@code skip-unreadable} lists the entry
    */
   boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
     var reference = Long.toString(entry.offset());

@@ -15,13 +15,16 @@ import java.util.stream.Collectors;
 /**
  * Provides the <em>start</em> of each feed to the queries of a {@link ProjectionRun} (one execution
  * of a projection instance). A feed is what one query reads, such as the events of one tag or
- * entity type. Its start is an offset in the event store: the projection receives no event of an
- * entity that an operator deleted as a whole at or before that offset. {@link SourceStarts}
- * explains why.
+ * entity type.
  *
- * <p>A start is stored once per build of the projection (its offsets and rows since its creation or
- * the last rebuild), so usually only the first run of a build has to send a request to the store.
- * This class is thread-safe.
+ * <p>A start is an offset in the event store, but it is not the offset at which reading begins. It
+ * determines which deleted entities the projection ignores. If an operator has deleted a whole
+ * entity, and the offset of that deletion is at or before the start, the projection receives none
+ * of the entity's events. {@link SourceStarts} explains why.
+ *
+ * <p>A <em>build</em> consists of the offsets and rows that a projection has stored since it was
+ * created or since its last rebuild began. A start is stored once per build, so usually only the
+ * first run of a build has to send a request to the store. This class is thread-safe.
  */
 final class RunStarts {
   private final GapDetector.Beginning beginning;
@@ -30,8 +33,8 @@ final class RunStarts {
   private final NodeReaders readers;
 
   /**
-   * The known starts, by tag or entity type (a feed over all slices). They can be cached because a
-   * start never changes once it is stored.
+   * The known starts. Each key is the feed of a whole tag or entity type, because all slices of
+   * that feed share one start. Starts can be cached because they never change once they are stored.
    */
   private final Map<Feed, Long> known = new ConcurrentHashMap<>();
 
@@ -50,10 +53,16 @@ final class RunStarts {
 
   /**
    * Returns the start of each feed of a query, and stores a start for each feed that has none yet.
-   * If the build does not continue earlier work (see {@link SourceStarts#isFromScratch}), a new
-   * start is the store's current offset. The feeds are recorded in the store first (see {@link
-   * RecordedSources}), because only from then on does the store retain the events of a deleted
-   * entity until the projection has processed them.
+   *
+   * <p>A new start is normally the store's current offset, so the projection ignores all entities
+   * that have been deleted so far. The start is 0 instead if results of an earlier build or of
+   * another projection remain in effect, for example in an external database. Those results may
+   * include some events of a deleted entity, so the build must not ignore the remaining events. See
+   * {@link SourceStarts#isFromScratch}.
+   *
+   * <p>Before it stores a start, this method records in the store that the projection reads the
+   * feeds (see {@link RecordedSources}). Only from then on does the store retain the events of a
+   * deleted entity until the projection has processed them.
    */
   CompletionStage<Map<Feed, Long>> of(List<Feed> query) {
     CompletionStage<?> fixed = CompletableFuture.completedStage(query);

@@ -37,8 +37,8 @@ final class RunState<E> {
    */
   enum Phase {
     /**
-     * The store has not accepted the run's registration yet. The run of a paused instance stays in
-     * this phase.
+     * The run is asking the store to register it, which it needs before it can commit. The run of a
+     * paused instance stays in this phase.
      */
     REGISTERING,
     /**

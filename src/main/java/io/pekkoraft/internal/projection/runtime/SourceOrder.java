@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>The source <em>merges</em> queries, and one query delivers offset 10 while the other has
  *       not reached offset 5 yet. The queries of this event store report their positions to this
  *       class, so envelope 10 is rejected when it arrives.
- *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. If this
- *       class rejects the second envelope and that envelope follows immediately, {@link Lookahead}
- *       keeps the first from reaching the handler.
+ *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. A restart
+ *       after the commit of the first envelope would lose the second, so this class rejects the
+ *       second envelope. The first must then not be committed either. {@link Lookahead} therefore
+ *       holds each envelope back briefly, and drops the first if the second follows immediately.
  *   <li>The source <em>reorders</em> envelopes, so that offset 5 follows offset 10. When envelope
  *       10 arrives, this case cannot be distinguished from a filter that has dropped envelope 5.
  *       When envelope 5 arrives, the run starts no further commits. If a commit that passes offset
@@ -39,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>The source <em>repeats</em> envelopes. This is allowed for at-least-once processing.
  * </ul>
  *
- * <p>With at-most-once processing, an envelope whose offset equals the previous offset is always
- * accepted. This class is thread-safe, because the queries, the stream and the commits may run on
- * different threads.
+ * <p>In a few cases, such as at-most-once processing, an envelope may have the same offset as the
+ * previous one; {@link #verifySameOffset} lists them. This class is thread-safe, because the
+ * queries, the stream and the commits may run on different threads.
  */
 final class SourceOrder {
   /**
@@ -112,8 +113,8 @@ final class SourceOrder {
   private final Set<Object> latestOffsets = new LinkedHashSet<>();
 
   /**
-   * The ordinal of the last envelope that the handler's flow has emitted, or -1 if it has emitted
-   * none.
+   * The ordinal (the position among the run's envelopes, from 0) of the last envelope that the
+   * handler's flow has emitted, or -1 if it has emitted none.
    */
   private long lastOutOfFlow = -1;
 
@@ -205,9 +206,12 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // Accept an equal offset in three cases: the envelope is a part of a split event that a restart
-    // from this offset would deliver again, the source has a current query of durable states (see
-    // hasCurrentStates), or the projection is at-most-once and may therefore lose an envelope.
+    // Accept an equal offset in three cases:
+    // 1. An event adapter has split an event, and the event store had no separate offset for this
+    // part. The part then carries an offset below that of its event, so a restart after this offset
+    // delivers the part again.
+    // 2. The source has a current query of durable states (see hasCurrentStates).
+    // 3. The projection is at-most-once, and may therefore lose an envelope.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
       return;
     }

@@ -111,9 +111,9 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   /**
-   * Lets the run's {@link RunSkips} decide about an entry that cannot be deserialized. The run must
-   * know about such a skip, because the commit of an offset that passes the entry must also add the
-   * entry to the stored list of skipped events.
+   * Returns true if the query should skip an entry that cannot be deserialized. The run's {@link
+   * RunSkips} makes this decision and remembers the skip. When the run commits an offset that
+   * passes the entry, it must also add the entry to the stored list of skipped events.
    */
   @Override
   public boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
@@ -121,8 +121,8 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   /**
-   * Does nothing, because the run's own stream has opened the same query, and has already recorded
-   * in the store what the query reads.
+   * Does nothing. The run's own stream has opened the same query, and has already registered the
+   * query's feeds (such as its tag) as inputs of the projection.
    */
   @Override
   public void opens(FeedQuery query) {}

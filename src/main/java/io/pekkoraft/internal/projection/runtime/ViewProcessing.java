@@ -43,9 +43,10 @@ import org.apache.pekko.stream.javadsl.Flow;
  */
 public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /**
-   * The number of envelope bytes that count as one additional step when a batch of steps is
-   * collected. A batch is limited to {@link ViewWriter#MAX_STEPS} steps, so its envelopes occupy
-   * about 2 MiB at most, unless a single envelope is larger.
+   * The unit for weighing large envelopes in a batch of steps. A step weighs 1, plus 1 for each
+   * {@code BYTES_PER_STEP} bytes of its first envelope. A batch weighs at most {@link
+   * ViewWriter#MAX_STEPS}, so its envelopes occupy about 2 MiB at most, unless a single envelope is
+   * larger.
    */
   private static final int BYTES_PER_STEP = 2048;
 
@@ -201,9 +202,10 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
      * Commits the pending steps, unless another batch is waiting, in which case they are committed
      * with that batch.
      *
-     * <p>When a query has read a page of events, an idle stream emits the first envelope as a batch
-     * of its own, which would cost a separate commit. This method runs after a thread switch, by
-     * which time the stream has usually started a batch with the rest of the page.
+     * <p>A query reads a page of events at a time. If no commit is in progress, {@code
+     * batchWeighted} emits the first envelope of the page immediately, as a batch of its own, which
+     * would cost a separate commit. This method runs after a thread switch, by which time the
+     * stream has usually started a batch with the rest of the page.
      */
     CompletionStage<Done> commitUnlessMoreWait() {
       return waitingBatches.get() > 0 ? CompletableFuture.completedStage(Done.done()) : commitAll();
@@ -285,8 +287,8 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     /**
      * Starts a backfill, which adds the existing rows to new indexes, if the stored state requires
      * one. The backfill must not start before {@link #start} has checked that the index functions
-     * still compute the stored index keys. A backfill rewrites the keys of all indexes, and would
-     * thus hide a function that has changed.
+     * still compute the stored index keys. A backfill rewrites the keys of all indexes, so the
+     * check could then no longer detect that a function has changed.
      */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {

@@ -7,19 +7,23 @@ import java.util.stream.Stream;
 
 /**
  * The stored information about the gaps of one build of a projection (its offsets and rows since
- * its creation or a rebuild). A build has a <em>gap</em> if deleted events were physically removed
- * before the build had read them. {@code GapDetector} detects gaps and updates this record. The
- * offsets in this record are positions in the order of all writes to the event store.
+ * its creation or a rebuild). Deleted events stay in the store for a while. A build has a
+ * <em>gap</em> if the store has discarded such events before the build had read them. {@code
+ * GapDetector} detects gaps and updates this record.
+ *
+ * <p>The offsets in this record are positions in the order of all writes to the event store. An
+ * <em>instance</em> is the part of the projection that runs under one {@code ProjectionId}, and
+ * reads, for example, one tag or one slice range.
  *
  * @param acceptedTo the offset up to which the application or an operator has accepted that events
  *     are missing, or 0 if no gap has been accepted
  * @param isMissed true if the build has missed events whose loss nobody has accepted
- * @param consentTo the offset up to which an operator has agreed in advance to missing events,
- *     although no event was known to be missing, or 0 if there is no such consent. If an instance
- *     then finds a gap, {@code acceptedTo} is raised to this value. The consent is not written to
- *     an export file of the event store, so after an import the operator has to consent again
- * @param starts for each tag or entity type, the offset up to which the deletion of a whole entity
- *     by an operator does not count as a gap. See {@link SourceStarts}
+ * @param consentTo the offset up to which an operator has agreed in advance that events may be
+ *     missing, or 0 if there is no such consent. The operator gives this consent by forcing a
+ *     rebuild while no gap is known. If an instance then finds a gap, {@code acceptedTo} is raised
+ *     to this value. The consent is not written to an export file of the event store, so after an
+ *     import the operator has to consent again
+ * @param starts the {@link Start} of each tag or entity type that the build reads
  * @param rejections the instances that could not start because of a gap, if the projection fills a
  *     view (a set of tables in the event store)
  */
@@ -32,16 +36,20 @@ public record ProjectionGap(
   public static final ProjectionGap NONE = new ProjectionGap(0, false);
 
   /**
-   * The start of one tag or entity type that a build reads. See {@link SourceStarts}.
+   * The point in the order of writes at which a build began to read one tag or entity type. The
+   * build ignores the entities that an operator had deleted as a whole by then. It receives none of
+   * their events, so it has no partial history of them, and the missing events do not count as a
+   * gap. See {@link SourceStarts}.
    *
    * @param source the tag or entity type, with all its slices
-   * @param offset the build ignores the entities that were deleted as a whole up to this offset
+   * @param offset the offset of the store's latest write at that point, or 0 if the build must not
+   *     ignore any entity
    */
   public record Start(Feed source, long offset) {}
 
   /**
-   * An instance of a view that was not allowed to start because of a gap. The application's reads
-   * of the view fail while such a record exists.
+   * An instance that was not allowed to start because of a gap, in a projection that fills a view.
+   * The application's reads of the view fail while such a record exists.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param feed the tag or slice range that the instance would have read, and that is therefore

@@ -20,7 +20,8 @@ public final class ProjectionHolds {
 
   /**
    * Returns the holds of the given projections. The result is valid only for the deletions that
-   * happened before these states were read, because another projection may have started since.
+   * happened before these states were read. A later deletion may affect a projection that has
+   * started since, and the result has no holds for that projection.
    */
   public static DeletionHolds of(List<ProjectionState> projections) {
     var holds = new ArrayList<Hold>();
@@ -35,9 +36,9 @@ public final class ProjectionHolds {
         holds.add(new Hold(name, position.feed(), position.processedTo()));
       }
     }
-    // During a rebuild, which processes all events again, also retain all deleted events of the
-    // tags and slices that the rebuild has not started to read. The rebuild has no positions for
-    // them yet, because the store learns what it reads only as its instances start.
+    // A rebuild processes all events of the projection again. It has a position for a tag or slice
+    // range only after an instance of the rebuild has started to read that tag or range. Until
+    // then, retain all deleted events of the tag or range.
     RebuildRules.unreadParts(projection).forEach(feed -> holds.add(new Hold(name, feed, 0)));
   }
 }

@@ -42,8 +42,8 @@ import org.apache.pekko.Done;
  *       another build replaces it, when an operator <em>drops</em> (removes) the projection, or
  *       when the rebuild that fills it is canceled.
  *   <li>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and a
- *       <em>run</em> of an instance lasts from one start to the next restart. The <em>sources</em>
- *       of an instance are the tags or slice ranges that it reads.
+ *       <em>run</em> of an instance lasts from one start to the next restart. Each <em>source</em>
+ *       of an instance is a tag, or a slice range of an entity type, that the instance reads.
  *   <li>The <em>revision</em> of a stored offset or row is a number that increases whenever a
  *       commit writes that offset or row.
  *   <li>A <em>release</em> is one deployed version of the application.
@@ -66,8 +66,9 @@ public final class ProjectionRequests {
   public sealed interface Write<R> extends ProjectionWrite<R> {
     /**
      * Returns the number of the build whose state the store loads in order to process the request.
-     * The default is the served build. A request that keeps the default, such as {@link RecordGap},
-     * may still change another build.
+     * The default is the served build. This is not always the build that the request changes. For
+     * example, {@link RecordGap} keeps the default, and changes the build that its own {@code
+     * buildNumber} names.
      */
     default long inBuild() {
       return SERVED;
@@ -104,9 +105,11 @@ public final class ProjectionRequests {
    * @param sources the tags or slice ranges that the instance reads. If empty, the previously
    *     recorded sources are kept
    * @param tables the tables that the view declares. Only their names and key types are used
-   * @param checkedTo the offset of the instance when its run started. If the run adds an entity
-   *     type to its sources, it has checked that it needs no event of that type up to this offset.
-   *     The store then rejects the request if the instance's stored offset has advanced further
+   * @param checkedTo the offset of the instance when its run started. It matters only if {@code
+   *     sources} adds an entity type to an existing instance, which will read that type only after
+   *     its offset. The caller has checked that starting the new type at {@code checkedTo} is safe.
+   *     The store rejects the request if another run has since advanced the offset, because the
+   *     instance could then miss events of that type
    */
   public record Register(
       String name,
@@ -151,9 +154,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Requests the slices of an instance's recorded sources again. An instance sends this request
-   * during a {@link SliceHandover}, either to take over slices from another instance, or to keep
-   * its own slices by showing that it is still alive. The request does nothing if the build has
+   * Claims the slices of the sources that an instance has registered. Slices move between instances
+   * when the number of instances changes (see {@link SliceHandover}). An instance repeats this
+   * request while other instances still own slices that it wants. An owner sends the request to
+   * show that it is still alive, and so keeps its slices. The request does nothing if the build has
    * been discarded.
    */
   public record ClaimSlices(String name, @JsonProperty("generation") long buildNumber, String key)
@@ -170,10 +174,14 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Retires an instance of the served build, at the request of an operator whose application no
-   * longer starts the instance. The store then no longer retains deleted events for that instance,
-   * except in the slices of an entity type that other instances still read. The request does
-   * nothing during a rebuild. The result is true if the instance is retired afterwards.
+   * Retires an instance of the served build, that is, records an operator's declaration that the
+   * application no longer starts the instance. The request does nothing during a rebuild. The
+   * result is true if the instance is retired afterwards.
+   *
+   * <p>The store normally retains deleted events until an instance has processed them, but does not
+   * do so for a retired instance. There is one exception. If other instances still read other
+   * slices of the same entity type, the retired instance's slices still count as unprocessed, and
+   * their deleted events are retained.
    *
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs
@@ -203,7 +211,8 @@ public final class ProjectionRequests {
    * @param offsets the new offsets. The revision of each must be one higher than the stored
    *     revision, or be {@link #ANY_REVISION}
    * @param transaction the reads and changes of rows, or empty if only offsets change
-   * @param skips the envelopes that the new offsets pass although they were not processed
+   * @param skips the envelopes up to the new offsets that the projection has skipped instead of
+   *     processing them
    */
   public record Commit(
       String name,
@@ -245,11 +254,18 @@ public final class ProjectionRequests {
      * Returns the instance offsets that this commit advances. The store then checks again only the
      * {@link AwaitView} requests that are waiting for one of these offsets.
      *
-     * <p>An empty {@code Optional} makes the store check all waiting requests again, because the
-     * commit may affect them in another way. An operator's commit (run 0) may also change how far
-     * the slices that an instance has taken over count as processed. A commit with a revision of at
-     * most 2, which includes {@link #ANY_REVISION}, may reveal that the projection does not read
-     * from this store (see {@link WaitGoal#hasForeignSource}).
+     * <p>An empty {@code Optional} makes the store check all waiting requests of the projection
+     * again. It is returned in two cases:
+     *
+     * <ul>
+     *   <li>An operator sets an offset, which is marked by the run number 0. This may also move the
+     *       offset backward, so that processed events count as unprocessed again.
+     *   <li>An offset has a revision of at most 2, which includes {@link #ANY_REVISION}. Such a
+     *       commit may reveal that the projection reads from somewhere other than this store, so
+     *       that waiting is pointless. The store concludes this if no instance has registered a
+     *       source by the second write of its offset. The first write may only store the
+     *       application's initial offset (see {@link WaitGoal#hasForeignSource}).
+     * </ul>
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -279,9 +295,9 @@ public final class ProjectionRequests {
    *     the changes if this instance is paused
    * @param indexes the ids of the indexes for which the changes contain entries
    * @param changes the changed rows, with at most one change per key
-   * @param reservation the reservation that the store records for this run if the commit has a
-   *     conflict, and that gives the run the right to commit next. No reservation is recorded if
-   *     its duration is 0
+   * @param reservation a request for the right to commit next, so that a run whose commits keep
+   *     conflicting with those of other runs does not starve. The store records the reservation
+   *     only if this commit has a conflict and the reservation's duration is not 0
    * @param version the version of the view in the application release that made the changes
    * @param tables the names of the tables that this release declares, or empty for an operator
    */
@@ -487,16 +503,16 @@ public final class ProjectionRequests {
 
   /**
    * Starts, advances or cancels the rebuild of a view. The result is the projection's header
-   * afterwards.
+   * afterwards, which names the served build and any rebuild in progress.
    *
    * @param buildNumber the build that the rebuild fills, or {@link Header#nextBuildNumber} to start
    *     a rebuild, which replaces any rebuild in progress. With any other number, the request does
    *     nothing
    * @param thaws the number of {@link Step#THAW} steps of this rebuild so far ({@link
    *     ProjectionState.Rebuild#thaws}), as the caller has read it. If the stored value differs,
-   *     {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing to this rebuild. The caller may
-   *     have found that the rebuild has caught up with the served build, but after a thaw the
-   *     served build may be ahead again
+   *     {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing to this rebuild. This guards
+   *     against a late request. For example, a {@code SWITCH} that was sent before a thaw is unsafe
+   *     after it, because the served build may be ahead of the rebuild again
    */
   public record ChangeRebuild(
       String name, @JsonProperty("generation") long buildNumber, Step step, int thaws)
@@ -536,10 +552,12 @@ public final class ProjectionRequests {
   /**
    * Lets older application releases overwrite the rows that newer releases have written, until an
    * instance of a newer release starts again. An operator sends this request after rolling back a
-   * deployment.
+   * deployment. Each release declares a version of the view, and each build records the highest
+   * version that has started in it. The request resets that record.
    *
-   * @param version the highest version of the view to roll back. The request does not affect a
-   *     build in which a release with a higher version has started since the last rollback
+   * @param version the highest recorded version, as the caller has read it. A build that has since
+   *     recorded a higher version is left unchanged, so that a late request does not affect a newer
+   *     deployment
    */
   public record RollBack(String name, int version) implements Write<Done> {
     @Override
@@ -632,12 +650,15 @@ public final class ProjectionRequests {
 
   /**
    * Waits until the served build of a view includes the events that a {@link WaitGoal} describes.
+   * The leader of the event group that stores the view answers the request, and sees only the data
+   * of that group.
    *
-   * @param isOnlyGroup true if the event group that stores the view also stores all events, so that
-   *     its leader can look them up. If false, the caller must already have looked up the location
-   *     of a {@link WaitGoal.Event}
-   * @param entries the unprocessed entries that the caller has found in other event groups, and
-   *     that the view must process
+   * @param isOnlyGroup true if that event group also stores all events. If false, and the goal is a
+   *     {@link WaitGoal.Event}, the caller must already have filled in the offset and the tags of
+   *     that event
+   * @param entries what the caller has found in the event groups about the view's backlog. Each
+   *     element names a source that has unprocessed events or durable states, and an offset up to
+   *     which the view must process that source
    * @param holdMillis the maximum time for which the leader holds the request. After that time, the
    *     leader replies with the reason why the goal has not been reached
    */
@@ -690,13 +711,14 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Records that a build is missing events. See {@link ProjectionGap}.
+   * Records that a build has a gap, and whether the gap is accepted. See {@link ProjectionGap}. The
+   * request does nothing if the build has been discarded.
    *
-   * @param buildNumber the affected build. If an operator forces a rebuild although events have
-   *     been deleted, this is the number of the build that is about to start. The request does
-   *     nothing if the build has been discarded
-   * @param isAccepted true if the application or an operator accepts that the events removed so far
-   *     are missing, false to mark the build as having missed events
+   * @param buildNumber the affected build. This may also be the number that the next rebuild will
+   *     use, so that a gap can be recorded before that rebuild starts
+   * @param isAccepted true if the application or an operator agrees that the build continues
+   *     without the events that have been physically removed so far. False to mark the build
+   *     permanently as having missed events without such an agreement
    */
   public record RecordGap(
       String name, @JsonProperty("generation") long buildNumber, boolean isAccepted)
@@ -708,14 +730,17 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores the <em>start</em> of a tag or entity type, which is an offset. The build ignores the
-   * entities that were deleted as a whole up to that offset (see {@link SourceStarts}). The request
-   * does nothing if that tag or entity type already has a start, if the build has already read from
-   * it, or if the build has been discarded.
+   * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
+   * an offset. The build ignores the entities that an operator has deleted as a whole up to that
+   * offset, so that their missing events do not count as a gap (see {@link SourceStarts}). The
+   * request does nothing if that tag or entity type already has a start, if the build has already
+   * read from it, or if the build has been discarded.
    *
    * @param basedOn the lowest start among the build's other tags ({@link
    *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request also does nothing
-   *     if that value has changed
+   *     if that value has changed. An entity that was deleted between the starts of two tags is
+   *     ignored under only one of them, so the caller has used this value to search for such
+   *     entities
    */
   public record FixStart(
       String name,
@@ -731,8 +756,9 @@ public final class ProjectionRequests {
 
   /**
    * Records that an instance of a view could not start because of a gap, so that reads of the view
-   * fail instead of returning partial results. The request does nothing if that instance, or
-   * another instance that reads the same events, has meanwhile registered its sources.
+   * fail instead of returning partial results. The request may arrive late. It therefore does
+   * nothing if that instance, or another instance that reads the same events, has meanwhile started
+   * and registered its sources.
    */
   public record RecordRejection(
       String name, @JsonProperty("inGeneration") long inBuild, ProjectionGap.Rejection rejection)
@@ -888,12 +914,13 @@ public final class ProjectionRequests {
       PageSource source, long count, List<Row> rows, List<Bytes> positions, Optional<Bytes> next) {}
 
   /**
-   * Describes the state of the view from which a page was read. A reader uses it to detect that the
-   * view was {@linkplain Clear cleared} between two pages, or that a commit that needed several
-   * Raft commands was applied between them.
+   * Describes the state of the view from which a page was read. A reader compares the values of two
+   * pages to detect that the view was {@linkplain Clear cleared} between them, or that a commit
+   * that needed several Raft commands was applied between them.
    *
-   * @param clearedIn the view's {@link Header#clearedIn}
-   * @param largeChange the view's {@link ViewState.LargeChange#number}
+   * @param clearedIn a number that changes whenever the view is cleared ({@link Header#clearedIn})
+   * @param largeChange a number that identifies the latest commit that needed several Raft commands
+   *     ({@link ViewState.LargeChange#number})
    * @param keyType the key type of the table to which the scanned range or the first requested key
    *     belongs, or empty if there is no such table
    */
@@ -922,8 +949,11 @@ public final class ProjectionRequests {
 
   /**
    * Creates a projection with its instances and offsets, as part of an import. Later commits add
-   * the rows. The request does nothing if the projection exists, or if its stored build number
-   * differs from that of {@code state}.
+   * the rows. The request does nothing if the projection exists.
+   *
+   * <p>The store keeps a build number even for a dropped projection, and dropping increases that
+   * number. The request also does nothing if the stored number differs from that of {@code state},
+   * so a late request cannot bring back a dropped projection.
    */
   public record ImportProjection(ProjectionState state) implements Write<Done> {
     @Override

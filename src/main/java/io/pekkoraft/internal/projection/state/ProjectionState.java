@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  * @param gap the information about deleted events that were physically removed before the build had
  *     read them
  * @param formerSources the tags and entity types that the previous build read, if this build became
- *     the served build before any instance had started in it. They let the store detect that the
- *     instance for one of these sources has not started again
+ *     the served build before any instance had started in it. They tell the store which sources
+ *     this build still has to read, even before an instance has started to read them
  * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
  *     if there is no such build
  */
@@ -71,11 +71,11 @@ public record ProjectionState(
    * @param buildNumber the number of the build. It is part of the stored keys of the build's
    *     offsets and rows, so increasing it discards all of them at once
    * @param pause the latest request to pause or resume all instances
-   * @param clearedIn the number of the latest build that was served from its start, and so began
-   *     empty for readers, for example because an operator dropped (deleted) the projection. A
-   *     query that reads a view page by page fails if this number changes between two pages. The
-   *     switch to a rebuild does not change the number, so the query can continue across that
-   *     switch
+   * @param clearedIn the number of the latest build that readers saw while it was still empty. Such
+   *     a build replaces the served build at once, without being filled next to it first, for
+   *     example when an operator drops (deletes) the projection. A query that reads a view page by
+   *     page fails if this number changes between two pages. The switch to a rebuild does not
+   *     change the number, so the query can continue across that switch
    */
   public record Header(
       @JsonProperty("generation") long buildNumber,
@@ -210,9 +210,14 @@ public record ProjectionState(
   /**
    * The stored state of one projection instance.
    *
+   * <p>When the application changes the slice ranges of its instances, slices move from one
+   * instance to another in a <em>handover</em> ({@link SliceHandover}). An instance that has
+   * stopped reading a slice still owns it until another instance takes it over, so that the next
+   * owner knows where to continue.
+   *
    * @param key the key of the instance's {@code ProjectionId}
-   * @param sources the tags or slice ranges of this store that the instance reads. Empty if it
-   *     reads another source, such as Kafka
+   * @param sources the queries of this store that the instance reads, such as tags or slice ranges.
+   *     Empty if it reads another source, such as Kafka
    * @param ownership the slices that the instance <em>owns</em>, which means that it records how
    *     far they are processed. The instance has one {@link Share} for each such range of slices
    * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no
@@ -229,7 +234,10 @@ public record ProjectionState(
       return new Instance(key, pause, sources, ownership, next);
     }
 
-    /** Creates an instance that has not taken part in a {@link SliceHandover}. */
+    /**
+     * Creates an instance that owns exactly the slices that it reads, because it has not taken part
+     * in a handover.
+     */
     public Instance(String key, Pause pause, List<Feed> sources) {
       this(key, pause, sources, SliceOwnership.of(sources));
     }
@@ -248,7 +256,8 @@ public record ProjectionState(
 
     /**
      * Returns true if the given share (a slice range that the instance owns) is within the
-     * instance's sources, so that the instance's offset applies to it.
+     * instance's sources, so that the instance's offset applies to it. Returns false for a share
+     * that the instance has stopped reading, but that no other instance has taken over yet.
      */
     public boolean reads(Share share) {
       return share.feed().without(sources).isEmpty();
@@ -297,8 +306,9 @@ public record ProjectionState(
    * @param revision a number that increases by one with each write of this offset, and is 0 before
    *     the first write
    * @param run the number of the run that committed the offset. A run lasts from a start of the
-   *     instance until its next restart. The value is 0 if the offset was set manually, and {@link
-   *     SliceHandover#RUN} if that class wrote the offset
+   *     instance until its next restart. The value is 0 if the offset was set manually. It is
+   *     {@link SliceHandover#RUN} if the store itself wrote the offset, for example when it moved
+   *     slices between instances
    * @param value the serialized offset, or empty before the first envelope
    */
   public record StoredOffset(

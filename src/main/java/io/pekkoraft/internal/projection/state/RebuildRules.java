@@ -11,9 +11,10 @@ import java.util.Optional;
  * once the rebuild has caught up. A rebuild fills a new <em>build</em> (a separate set of offsets
  * and rows) while readers still use the old build, which is called the <em>served</em> build.
  *
- * <p>Catching up is not enough, because the store learns the sources of a build only as its
- * projection instances start. For example, if the instance for one of four tags has not started,
- * the rebuild has caught up with all its known sources, but a quarter of its rows are missing.
+ * <p>Catching up is not enough, because the store learns the sources of a build (the tags or slice
+ * ranges that it reads) only as its projection instances start. For example, if the instance for
+ * one of four tags has not started, the rebuild has caught up with all its known sources, but a
+ * quarter of its rows are missing.
  *
  * <p>A parameter named {@code served} is the state of the served build. That state must list all
  * instances of the projection, and not only the caller's instance.
@@ -66,10 +67,15 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns true if the served build reads an external source, or if it has a source that is not a
-   * slice range, such as a tag, while the rebuild reads only slice ranges. The sources cannot be
-   * compared in these cases, because a tag or a Kafka topic does not reveal which entity types the
-   * rebuild must read to replace it.
+   * Returns true if the sources of the two builds cannot be compared. There are two such cases:
+   *
+   * <ul>
+   *   <li>The served build reads an external source, such as a Kafka topic.
+   *   <li>The rebuild reads only slice ranges, but the served build has another kind of source,
+   *       such as a tag.
+   * </ul>
+   *
+   * A topic or a tag does not reveal which entity types the rebuild must read to replace it.
    */
   private static boolean hasOtherKindOfSource(ProjectionState served) {
     return hasForeignSource(served)
@@ -90,8 +96,8 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns true if the build has an offset that did not come from a query of this store, such as
-   * the offset of a Kafka partition.
+   * Returns true if the build reads an external source. Such a build has an offset that did not
+   * come from a query of this store, such as the offset of a Kafka partition.
    */
   public static boolean hasForeignSource(ProjectionState state) {
     return state.offsets().stream()

@@ -18,7 +18,10 @@ import java.util.Optional;
  * zero byte and an indexed value. These encodings are part of the on-disk format.
  */
 public final class RowKeys {
-  /** The name of the unnamed table, whose row type is the type that the view itself declares. */
+  /**
+   * The name of the unnamed table, which a view may have in addition to its named tables or instead
+   * of them.
+   */
   public static final String UNNAMED = "";
 
   private RowKeys() {}
@@ -83,8 +86,9 @@ public final class RowKeys {
   }
 
   /**
-   * Returns true if one row may have several entries in the given index. Returns false if {@code
-   * index} is empty.
+   * Returns true if one row may have several entries in the given index. The id of such an index
+   * contains {@code []} after the type of a value, as in {@code text[]}. Returns false if no index
+   * is given.
    */
   public static boolean hasSeveralValues(Optional<String> index) {
     return index.filter(id -> id.contains("[]")).isPresent();

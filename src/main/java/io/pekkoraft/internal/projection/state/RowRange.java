@@ -8,15 +8,19 @@ import java.util.Optional;
 
 /**
  * The rows that a query selects from one table of a view (a read model in the event store), as a
- * range of <em>positions</em>. A position is the byte string by which the store sorts a row. In a
- * query by key, it is the row's {@linkplain RowKeys stored key} in UTF-8. In a query by index, it
- * is the index key followed by the stored key.
+ * range of <em>positions</em>. A position is the byte string by which the store sorts a row.
+ *
+ * <p>In a query by key, the position is the row's {@linkplain RowKeys stored key} in UTF-8. That
+ * key consists of the table's name, a zero character and the row's key within the table. In a query
+ * by index, the position is the index key (the id of the index and an indexed value of the row),
+ * followed by the stored key.
  *
  * @param index the id of the index, or empty for a query in key order
  * @param from the lower bound, inclusive
  * @param to the upper bound, exclusive
- * @param start the position at which the query continues after an earlier page, or empty for the
- *     first page. It never widens the range, so that a forged page token cannot reveal other rows
+ * @param start the position at which the query continues after an earlier page, inclusive, or empty
+ *     for the first page. It never widens the range, so that a forged page token cannot reveal
+ *     other rows
  */
 public record RowRange(
     String table,
@@ -26,7 +30,10 @@ public record RowRange(
     boolean isDescending,
     Optional<Bytes> start) {
 
-  /** Returns the range of all rows of a table, in key order. */
+  /**
+   * Returns the range of all rows of a table, in key order. Their stored keys start with the
+   * table's name and character 0, so they all sort before the name followed by character 1.
+   */
   public static RowRange of(String table, boolean isDescending) {
     var from = Bytes.wrap(RecordOutput.utf8(RowKeys.of(table, "")));
     var to = Bytes.wrap(RecordOutput.utf8(table + '\1'));
@@ -49,7 +56,11 @@ public record RowRange(
     return start.filter(it -> !isDescending && it.compareTo(from) > 0).orElse(from);
   }
 
-  /** Returns the exclusive upper bound of the positions that remain to be read. */
+  /**
+   * Returns the exclusive upper bound of the positions that remain to be read. A descending query
+   * must still read {@code start} itself, so its bound is {@code start} followed by a zero byte,
+   * which is the next higher position.
+   */
   public Bytes upper() {
     return start
         .filter(it -> isDescending && it.compareTo(to) < 0)

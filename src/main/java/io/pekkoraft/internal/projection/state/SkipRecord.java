@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A reference to an envelope that a projection has skipped, that is, passed without processing it.
  * The store keeps a list of these records for operators. Each record is stored in the same commit
- * as the offset that passes the envelope.
+ * that advances the projection's offset past the envelope.
  *
  * <p>A record contains neither the payload nor the message of an exception, so erasing an entity's
  * data does not require a change to the list.
@@ -20,10 +20,9 @@ import java.util.Optional;
  * @param at the time of the skip, in milliseconds since 1970
  * @param event the identity of the event, which stays available after the event is deleted. Empty
  *     if the envelope does not come from this store, or if version 0.3.0 of this library wrote the
- *     record. The value is also empty if the store's query had already emitted a later event when
- *     the instance received the envelope, for example because the application buffers the source.
- *     The reason is that an instance takes the identity from the event that the query has emitted
- *     last
+ *     record. An instance can identify only the event that the store's query has emitted last. The
+ *     value is therefore also empty if the query had already emitted a later event when the
+ *     instance received the envelope, for example because the application buffers the source
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {
@@ -69,10 +68,12 @@ public record SkipRecord(
 
   /**
    * Returns true if the skipped event may belong to the given entity. If the record does not
-   * identify the event, the only evidence is the slice that is encoded in the offset (see {@link
-   * Offsets}). Returns false for {@link Reason#MOVED}, because a move skips no particular event.
-   * Callers must therefore also ask {@link UnprocessedEvents}, which reports that the offset of a
-   * view (a read model in the event store) was moved.
+   * identify the event, the entity's slice is compared with the slice that is encoded in the offset
+   * (see {@link Offsets}). If the offset encodes no slice either, the result is true.
+   *
+   * <p>Returns false for {@link Reason#MOVED}, because such a record refers to no particular event.
+   * A move may still have skipped events of any entity, so callers must also check for moves, with
+   * {@link UnprocessedEvents}.
    *
    * @param persistenceId the persistence id of the entity, including the prefix of its namespace
    *     (tenant)

@@ -16,7 +16,10 @@ import java.util.stream.Stream;
  * Moves slices between the instances of a projection, so that the number of instances can change in
  * a rolling deployment. The store applies these rules to the stored state when an instance
  * registers its <em>sources</em>. Each source is a {@link Feed}, such as a tag or a slice range of
- * an entity type. An instance <em>owns</em> a slice if it records how far that slice is processed.
+ * an entity type. An instance <em>reads</em> a slice if the slice is among its registered sources,
+ * even while the instance is not running. An instance <em>owns</em> a slice if it records how far
+ * that slice is processed. It keeps a slice that it no longer reads until another instance takes
+ * that slice.
  *
  * <p>One offset per instance is not enough for such a change. Suppose that slices 0-511 are
  * processed up to offset 70 and slices 512-1023 up to offset 90, and that one new instance replaces
@@ -29,8 +32,8 @@ import java.util.stream.Stream;
  * when it started, they would take the slices from each other again and again. So an instance first
  * <em>asks</em> the current owner, by storing a timestamp in the owner's {@link SliceOwnership}. A
  * running owner <em>answers</em> with a {@code ClaimSlices} request, which clears the timestamp,
- * and keeps its slices. Slices that are still among their owner's sources move only if the owner
- * does not answer in time.
+ * and keeps its slices. Slices that their owner still reads move only if the owner does not answer
+ * in time.
  *
  * <p>The clock affects only which instance does the work, and not correctness. Each stored offset
  * has a <em>revision</em>, which counts its writes, and the store rejects a commit that is based on
@@ -67,8 +70,8 @@ public final class SliceHandover {
 
   /**
    * Returns the state after recording that an instance is alive and reads the given sources. The
-   * instance receives the slices of those sources that are free or whose owner has not answered in
-   * time, and asks the owners for the others.
+   * instance receives each slice of those sources that has no owner, that its owner no longer
+   * reads, or whose owner has not answered in time. It asks the owners for the other slices.
    *
    * @param state the stored state of the projection, with all instances
    * @param now the current time, in milliseconds since 1970
@@ -116,8 +119,8 @@ public final class SliceHandover {
   /**
    * Returns the state with the shares of an instance adjusted to an offset that an operator has
    * set. If the offset moves backward, all slices that the instance reads go back to that offset.
-   * If it moves forward, the instance still skips the events that former owners of its slices have
-   * processed.
+   * If it moves forward, the shares stay unchanged, so a share that is already processed beyond the
+   * new offset does not repeat its events.
    *
    * @throws SequenceConflict if the instance is waiting for slices, because their handover would
    *     overwrite the offset
@@ -164,10 +167,12 @@ public final class SliceHandover {
       shares.addAll(current.within(sources));
       shares.addAll(current.without(sources));
     }
-    // Choose the start of the slices that never had an owner. If their entity type is new to the
-    // instance, they start at the instance's offset, for example at the initial offset that the
-    // application has given a new instance. If the instance has read other slices of that type, its
-    // offset applies only to those slices, so the new slices start at 0.
+    // Choose the offset from which the slices that never had an owner are read. If the instance has
+    // read other slices of their entity type, its offset applies only to those slices, so the new
+    // slices start at 0. Otherwise, they start at the instance's offset. For a new instance, that
+    // may be an initial offset from the application. An existing instance that adds an entity type
+    // has already checked whether this would leave out events that it needs (see
+    // GapDetector.admit).
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }

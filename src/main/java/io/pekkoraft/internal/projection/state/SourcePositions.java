@@ -20,15 +20,18 @@ import java.util.stream.Stream;
  * Computes from the stored state how far a projection has processed each part of its source. The
  * result is a list of <em>positions</em>. Each position has a feed (such as a tag, or a slice range
  * of an entity type), the instance that reads the feed, and the offset up to which the feed is
- * processed.
- *
- * <p>The lag, the retention of deleted events and the status of a projection are all derived from
- * these positions. For example, if the only instance reads slices 0-511 of an entity type and is at
+ * processed. For example, if the only instance reads slices 0-511 of an entity type and is at
  * offset 70, there is one position for those slices at 70, and one without an instance for slices
  * 512-1023 at 0.
  *
- * <p>Positions are computed per build, which is the offsets and rows of a projection since it was
- * created or since a rebuild started.
+ * <p>The lag and the status of a projection are derived from these positions. The positions also
+ * decide which deleted events the event store retains: a deletion hides an event from its entity at
+ * once, but the store keeps the event for a limited time while a projection still has to process
+ * it.
+ *
+ * <p>Positions are computed for each <em>build</em> of a projection. A build consists of the
+ * offsets and rows that the projection has written since it was created, or since a rebuild
+ * started.
  */
 public final class SourcePositions {
   /**
@@ -88,9 +91,10 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns the last positions of the retired instances. An operator retires an instance with
-   * {@code ctl retire} to declare that it no longer runs. The store does not retain deleted events
-   * for a retired instance, and the projection has not processed the events after these positions.
+   * Returns the last positions of the retired ("given up") instances. An operator retires an
+   * instance with {@code ctl retire} to declare that it no longer runs. The store does not retain
+   * deleted events for a retired instance, and the projection has not processed the events after
+   * these positions.
    */
   public static List<Position> ofGivenUp(ProjectionState state) {
     return state.instances().stream()
@@ -100,9 +104,10 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns true if the feed may contain entries of the entity with the given persistence id. The
-   * result is true for every tag in the entity's namespace (tenant), because the tags of an event
-   * are unknown once the event has been physically removed.
+   * Returns true if the feed may contain, or may have contained, entries of the entity with the
+   * given persistence id. The result is true for the feed of every tag in the entity's namespace
+   * (tenant). Callers ask about entities with deleted events, and the store may no longer know
+   * which tags those events had.
    */
   public static boolean mayHaveEntity(Feed feed, String id) {
     return Namespace.of(feed.name()).contains(id)

@@ -9,10 +9,12 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Decides which removed entities a build of a projection ignores. A build is the offsets and rows
- * of a projection since it was created or since a rebuild started. An entity is <em>removed</em>
- * when an operator deletes it as a whole, with the command {@code delete-entity} or {@code erase}.
- * Its events are then marked as deleted, and are <em>swept</em> (physically deleted) later.
+ * Decides which removed entities a build of a projection ignores. A build consists of the offsets
+ * and rows that a projection has stored since it was created or since a rebuild started. A
+ * projection runs as one or more instances, which divide the events among themselves. An entity is
+ * <em>removed</em> when an operator deletes it as a whole, with the command {@code delete-entity}
+ * or {@code erase}. Its events are then marked as deleted, and are <em>swept</em> (physically
+ * deleted) later.
  *
  * <p>Normally, a build has a <em>gap</em> if events were swept before it had read them, and its
  * status then reports it as incomplete. If the events of every removed entity counted as a gap, all
@@ -20,12 +22,12 @@ import java.util.stream.Stream;
  * would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
- * the offset of the store's latest write, taken after an instance has registered the source and
- * before any instance reads from it. The build receives no event of an entity that was removed up
- * to the start, even if the event is still stored. If an entity is removed later, the store delays
- * the sweep of its events until the build has processed them. That delay is limited, and a sweep of
- * unprocessed events causes a gap. So a view contains either all or none of a removed entity's
- * events, unless it reports that it is incomplete.
+ * the offset of the store's latest write, taken after an instance has added the source to the
+ * projection's stored state, and before any instance reads from the source. The build receives no
+ * event of an entity that was removed up to the start, even if the event is still stored. If an
+ * entity is removed later, the store delays the sweep of its events until the build has processed
+ * them. That delay is limited, and a sweep of unprocessed events causes a gap. So a view contains
+ * either all or none of a removed entity's events, unless it reports that it is incomplete.
  *
  * <p>The start belongs to the source and not to an instance, so it stays the same when slices move
  * between instances. The state that is passed to each method must list all instances of the
@@ -48,12 +50,13 @@ public final class SourceStarts {
 
   /**
    * Returns true if a build starts from scratch, which means that no results of an earlier build or
-   * of another projection remain in effect. Only such a build may ignore removed entities.
+   * of another projection remain in effect. Only such a build may ignore removed entities. In any
+   * other build, some events of a removed entity may already have been processed, so the remaining
+   * events are needed too.
    *
-   * <p>A projection to which the application has given an initial offset continues the work of
-   * another projection, and the rebuild of a projection without a view cannot undo its earlier side
-   * effects. In both cases, some events of a removed entity may already have been processed, so the
-   * remaining events are needed too.
+   * <p>A rebuild starts from scratch only if the projection has a view, because other side effects
+   * cannot be undone. Any other build starts from scratch unless the application has given it an
+   * initial offset, with which it continues the work of another projection.
    */
   public static boolean isFromScratch(Origin origin, boolean hasView, boolean hasInitialOffset) {
     return origin == Origin.REBUILT ? hasView : !hasInitialOffset;
@@ -92,8 +95,12 @@ public final class SourceStarts {
 
   /**
    * Returns the event tags other than {@code source} that the instances read, or an empty list if
-   * {@code source} is not an event tag. Only tags need this comparison: an entity has a single
-   * type, but its events may have several tags with different starts.
+   * {@code source} is not an event tag.
+   *
+   * <p>The events of one entity may have several tags. If the entity was removed between the starts
+   * of two tags, the build ignores it under only one of them, which is a gap. The caller uses the
+   * result to search for such entities. Entity types do not have this problem, because an entity
+   * has a single type.
    */
   public static List<Feed> otherTags(ProjectionState state, Feed source) {
     return state.instances().stream()
@@ -105,8 +112,8 @@ public final class SourceStarts {
   }
 
   /**
-   * Returns the lowest start among the {@link #otherTags}, or {@link #PENDING} if none of them has
-   * a start.
+   * Returns the lowest start among the {@link #otherTags}, as determined by {@link #of}. The result
+   * is {@link #PENDING} if there are no other tags, or if all their starts are pending.
    */
   public static long firstOfOtherTags(ProjectionState state, Feed source) {
     return otherTags(state, source).stream().mapToLong(it -> of(state, it)).min().orElse(PENDING);

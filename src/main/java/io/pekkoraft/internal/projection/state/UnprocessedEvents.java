@@ -8,15 +8,19 @@ import java.util.Optional;
  *
  * <p>The stored offset alone does not show this. For example, if the handler fails on the event
  * that closes a customer's account and the event is skipped, the offset has passed the event, but
- * the customer's rows still exist. A reader that waits for an event, and the erasure of an entity,
- * therefore call this class, and also call {@link SkipRecord#mayBeOf} for each listed skip.
+ * the customer's rows still exist. This matters to a reader that waits until an event is processed,
+ * and to the check that an erased entity has left no rows.
+ *
+ * <p>The build keeps a list of its skipped events, which has a limited size. This class covers only
+ * the losses that this list does not describe. Callers must also check each record in the list with
+ * {@link SkipRecord#mayBeOf}.
  */
 public final class UnprocessedEvents {
   private UnprocessedEvents() {}
 
   /**
-   * Returns the reason why the build may be missing events of entities that cannot be identified,
-   * or empty if there is no such reason.
+   * Returns the reason why the build may be missing events without knowing to which entities they
+   * belong, or empty if there is no such reason.
    *
    * @return the predicate of a sentence whose subject is the projection, such as "has missed
    *     deleted events"

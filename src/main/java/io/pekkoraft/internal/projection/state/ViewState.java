@@ -18,12 +18,14 @@ import java.util.stream.Stream;
  * a <em>run</em> is the execution of a projection instance from one start to the next restart.
  *
  * @param tables all tables that any release has declared in this build, sorted by name
- * @param lastWriter the number of the run that changed rows last, or 0 if an operator did. Nobody
- *     else has changed a row since that run's last commit, so the store can omit most of the
- *     validation of the run's next reads
+ * @param lastWriter the number of the run that changed rows last, or 0 if an operator did. When a
+ *     run commits a transaction, the store checks that the rows that the transaction has read are
+ *     unchanged. The store can omit most of that check for the last writer, because nobody else has
+ *     changed a row since that run's previous commit
  * @param newest of the releases that have started, the release that declares the highest version of
- *     the view. An operator resets this value with {@code ctl roll-back}, so that an older release
- *     may overwrite the rows of a newer release
+ *     the view. A release with a lower version than this must not commit a transaction that reads
+ *     or changes a row written with a higher version than its own. An operator lifts that
+ *     restriction with {@code ctl roll-back}, which resets this value
  */
 public record ViewState(
     List<Table> tables,
@@ -94,19 +96,20 @@ public record ViewState(
    * <p>Only the application can compute index entries, and during a rolling deployment its nodes
    * may declare different indexes. An index is therefore complete only if every row was last
    * written by a node that declares the index. A <em>backfill</em> completes a new index by
-   * recomputing the index entries of the existing rows in key order.
+   * recomputing the index entries of the existing rows in key order. An index has <em>failed</em>
+   * while it has rows whose index values could not be computed. A failed index answers no query,
+   * even if it is listed in {@code complete}.
    *
    * @param declared the sorted ids of the indexes for which entries are currently written
    * @param complete the ids of the complete indexes
    * @param backfillFrom the key at which the backfill continues, or empty if no backfill is
    *     pending. The rows from this key on may have entries for a different set of indexes. The key
-   *     is never that of a deleted row, because no copy of such a key may remain when deleted data
-   *     is erased from disk
+   *     is never that of a deleted row. Otherwise, this field would keep a copy of the key after
+   *     the row has been erased from disk
    * @param changedAt the offset (the position in the order of all writes to the event store) of the
    *     last write that changed the declared indexes or advanced the backfill
-   * @param failedRows for each index that has failed, the number of rows whose value in that index
-   *     could not be computed (see {@link RowKeys#failureKeyOf}). Such an index answers no query,
-   *     even if it is listed in {@code complete}
+   * @param failedRows for each failed index, the number of rows whose index values could not be
+   *     computed (see {@link RowKeys#failureKeyOf})
    */
   public record Indexes(
       List<String> declared,

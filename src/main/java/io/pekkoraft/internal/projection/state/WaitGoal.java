@@ -18,12 +18,15 @@ import java.util.Optional;
  * reader may continue. The goal is either one event of an entity ({@link Event}) or all writes that
  * were acknowledged when the wait started ({@link Current}).
  *
- * <p>A goal is compared with the view's {@linkplain SourcePositions positions}. Each position
- * records up to which offset (place in the order of all writes to the store) one feed (a tag or a
- * slice range) is processed. The store learns which feeds an instance of the view's projection
- * reads only when the instance starts. So a view that has processed tag "a" to its end may still be
- * missing all events of tag "b", and the positions do not show that. A goal therefore also
- * specifies which feeds the view must read, and is not reached until the view reads them.
+ * <p>A view reads one or more <em>sources</em>, such as a tag or an entity type. A <em>feed</em> is
+ * a source, or a slice range of a source. Its <em>entries</em> are events or durable states. A goal
+ * is compared with the view's {@linkplain SourcePositions positions}. Each position records up to
+ * which offset (place in the order of all writes to the store) one feed is processed.
+ *
+ * <p>The store learns which feeds an instance of the view's projection reads only when the instance
+ * starts. So a view that has processed tag "a" to its end may still be missing all events of tag
+ * "b", and the positions do not show that. A goal therefore also specifies which sources the view
+ * must read, and is not reached until the view reads them.
  *
  * <p>All persistence ids and source names in a goal include the prefix of their namespace (tenant).
  */
@@ -46,9 +49,10 @@ public sealed interface WaitGoal {
   List<Position> partsOf(List<Position> all);
 
   /**
-   * Returns those of the {@link #partsOf} positions that may have entries left to process: the
-   * positions below {@link #upTo}, and all positions of durable states (see {@link
-   * SourceBacklog#targetOf}).
+   * Returns those of the {@link #partsOf} positions that may have entries left to process, which
+   * are the positions below {@link #upTo}. A position in a feed of durable states is always
+   * included. A durable state moves to a new offset with each change, so a state that the view has
+   * not processed may have moved beyond {@code upTo} (see {@link SourceBacklog#targetOf}).
    */
   default List<Position> openParts(List<Position> all) {
     return partsOf(all).stream()
@@ -72,10 +76,11 @@ public sealed interface WaitGoal {
   Optional<String> unreadSource(List<Position> all);
 
   /**
-   * Returns true if the view reads a source other than this store, so that no goal can be reached.
-   * Such a view has stored offsets, but no positions. An offset that was written only once is not
-   * sufficient evidence, because an instance stores the application's initial offset before it
-   * opens its source, and so before the store learns its feeds.
+   * Returns true if the view reads from somewhere other than this store, such as Kafka, so that no
+   * goal can be reached. Such a view has no positions, but it has stored the offset of a Kafka
+   * partition, or has written an instance's offset more than once. A single write of an instance's
+   * offset proves nothing, because an instance stores the application's initial offset before it
+   * starts to read, and so before the store learns its feeds.
    */
   static boolean hasForeignSource(ProjectionState state) {
     return SourcePositions.of(state).isEmpty()
@@ -184,8 +189,9 @@ public sealed interface WaitGoal {
     /**
      * Returns the positions of the retired instances that stopped before the event. An operator
      * retires an instance with {@code ctl retire} to declare that it no longer runs, so these
-     * positions will not advance. A position is omitted if its feed is also among the view's
-     * regular positions, for example because another instance reads that feed.
+     * positions will not advance. A position is omitted if {@link
+     * SourcePositions#of(ProjectionState)} also returns a position for its feed, for example
+     * because another instance reads that feed.
      */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()
@@ -197,8 +203,11 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns true if the skipped envelope may be this event or an earlier event of the same
+     * Returns true if the given record may refer to this event or to an earlier event of the same
      * entity.
+     *
+     * @param skip the record of an event that the projection has passed without processing it, for
+     *     example after its handler had failed
      */
     public boolean mayLack(SkipRecord skip) {
       return skip.number().map(Offsets::ofWhole).orElse(0L) <= upTo()
@@ -228,8 +237,9 @@ public sealed interface WaitGoal {
 
     /**
      * Returns the first of the goal's sources for which the view has no position. One position for
-     * an entity type is enough, because the slices of that type that no instance reads then have a
-     * position too.
+     * an entity type is enough. If the view reads only some slices of the type, {@link
+     * SourcePositions#of(ProjectionState)} adds positions without an instance for the other slices,
+     * so the goal waits for those slices too.
      */
     @Override
     public Optional<String> unreadSource(List<Position> all) {

@@ -33,42 +33,54 @@ import org.apache.pekko.Done;
 
 /**
  * Detects and records the gaps of one build of a projection. A build is the offsets and rows of a
- * projection since it was created or since a rebuild started. It has a <em>gap</em> if deleted
- * events were <em>swept</em>, that is, physically removed, before it had read them. The application
- * or an operator can <em>accept</em> a gap. Otherwise, the build has <em>missed</em> the events.
+ * projection since it was created or since a rebuild started. Deleting an event only marks it, and
+ * the store <em>sweeps</em> (physically deletes) it later. A build has a <em>gap</em> if events
+ * were swept before it had read them. The application or an operator can <em>accept</em> a gap.
+ * Otherwise, the build has <em>missed</em> the events.
  *
- * <p>For each feed (such as a tag or a slice range of an entity type), the store remembers up to
- * which offset events have been swept. A projection whose <em>position</em> (its offset in that
- * feed) is lower has a gap, and any node can detect this, even while the projection is paused. For
- * example, an instance at offset 70 has a gap if event 80 of its tag has been swept. Once the
- * instance has passed offset 80, nothing would reveal the gap any more. So the instance's query
- * waits at that point until the gap has been recorded.
+ * <p>A projection runs as one or more instances, one for each {@code ProjectionId}. An instance
+ * reads <em>feeds</em>, such as a tag or a slice range of an entity type. The feeds that the store
+ * has recorded for an instance are its <em>sources</em>, and its offset in a feed is a
+ * <em>position</em>.
  *
- * <p>An entity is <em>removed</em> if an operator deletes it as a whole. Entities that were removed
- * before the build started normally do not count as a gap. See {@link SourceStarts}.
+ * <p>For each feed, the store remembers up to which offset events have been swept. A lower position
+ * means a gap, and any node can detect this, even while the projection is paused. For example, an
+ * instance at offset 70 has a gap if event 80 of its tag has been swept. Once the instance has
+ * passed offset 80, nothing would reveal the gap any more. So the instance's query waits at that
+ * point until the gap has been recorded.
+ *
+ * <p>An entity is <em>removed</em> if an operator deletes it as a whole. A build <em>from
+ * scratch</em> relies on no results of an earlier build or of another projection. Such a build
+ * ignores the entities that were removed before it began to read, so their swept events are not a
+ * gap. See {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
-   * Specifies how an instance treats the events that were deleted before it starts.
+   * Specifies how an instance treats the events that were deleted before it begins to read a feed.
    *
    * @param isFromScratch true if the build may ignore entities that were removed earlier. See
    *     {@link SourceStarts#isFromScratch}
-   * @param acceptsGap true if the application accepts that events are missing
+   * @param acceptsGap true if the application accepts that swept events are missing
    */
   public record Beginning(boolean isFromScratch, boolean acceptsGap) {}
 
   /**
-   * Checks that an instance may start to read a feed, before the store records the feed as a
+   * Checks that an instance may begin to read a feed, before the store records the feed as a
    * source. The check passes if the instance would miss no events, if the projection has already
-   * started to read the feed, or if the application or an operator accepts the missing events.
+   * begun to read the feed, or if the application or an operator accepts the missing events. An
+   * instance can miss events in two ways:
+   *
+   * <ul>
+   *   <li>Events that it needs have been swept.
+   *   <li>It adds the feed to its existing sources. All sources of an instance share one offset, so
+   *       it would skip the new feed's events before that offset. This is checked only if the
+   *       projection has a view (a read model in the event store), or if an instance that reads by
+   *       slices begins to read another entity type.
+   * </ul>
    *
    * @param begunIn the stored state at the time when the instance last started or restarted
-   * @return a stage that fails with an {@link IllegalStateException} if events that the instance
-   *     needs have been swept. It can also fail if the instance adds the feed to its existing
-   *     feeds, because all feeds of an instance share one offset, and the new feed's events before
-   *     that offset would be left out. That second check applies only if the projection has a view
-   *     (a read model in the event store) or the feed adds an entity type
+   * @return a stage that fails with an {@link IllegalStateException} if the check does not pass
    */
   public CompletionStage<Done> admit(
       ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
@@ -121,9 +133,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns the <em>start</em> of a tag or entity type that the store has recorded as a source, and
-   * stores a start first if no instance has done so. The start is the offset up to which the build
-   * ignores removed entities (see {@link SourceStarts}).
+   * Returns the <em>start offset</em> of a tag or entity type that the store has recorded as a
+   * source, and stores that offset first if no instance has done so. Reading does not begin at this
+   * offset. Instead, the build ignores the entities that were removed at or before it (see {@link
+   * SourceStarts}). A build from scratch uses the store's current last offset, and any other build
+   * uses 0.
    *
    * @param end supplies the current last offset of the store. Every write up to that offset must be
    *     committed
@@ -134,7 +148,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
         .thenCompose(
             state -> {
               // If the build no longer exists, for example because the projection was dropped, any
-              // start will do, because the store rejects all commits to that build.
+              // start offset will do, because the store rejects all commits to that build.
               long start =
                   state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
               if (start != SourceStarts.PENDING) {
@@ -149,13 +163,15 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Makes one attempt to store the start of a source.
+   * Makes one attempt to store the {@linkplain #fixStart start offset} of a source.
    *
-   * <p>Different tags receive their starts at different times. If an entity whose events have two
-   * tags is removed between the two starts, the build receives its events under the tag with the
-   * earlier start, but not under the other tag. This method records that case as a gap. It reads
-   * the state after {@code end} was determined, so the state contains every tag that can have an
-   * earlier start than this source.
+   * <p>Two tags can have different start offsets, such as 100 for tag A and 200 for tag B. Suppose
+   * that an entity with events under both tags is removed at offset 150. The build still receives
+   * its events under A, because the store delays their sweep, but ignores its events under B. The
+   * build then has only a part of the entity's events, so this method records a gap.
+   *
+   * <p>The state is read after {@code end} was determined, so it contains every tag that can have a
+   * lower start offset than this source.
    */
   private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
     return read(/* mayBeStale= */ false)
@@ -228,8 +244,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
     }
     var neededAfter = Math.max(start.getAsLong(), acceptedTo);
     var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
-    // Find the highest offset that the instance has passed. Slices that it has taken over from
-    // another instance (see SliceHandover) may be processed further than its own offset.
+    // Find the highest offset that the instance has passed. If it has taken over slices from
+    // another instance (see SliceHandover), that instance may have processed them beyond this
+    // instance's own offset.
     var passedTo =
         isAdded
             ? instance.readShares().stream()
@@ -258,9 +275,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if an instance has started to read the position's feed. This includes slices that
-   * an instance has read in an earlier deployment, and that no other instance has taken over yet
-   * (see {@link SliceHandover}), even if none of their events were processed.
+   * Returns true if an instance has begun to read the position's feed. That is the case if an
+   * instance reads the feed now, or if the feed is a slice range that an instance no longer reads
+   * but still owns. An instance owns a range from the time when it registers the range as a source
+   * until another instance takes the range over (see {@link SliceHandover}). It need not have
+   * processed any event of the range.
    */
   private static boolean hasBegun(ProjectionState state, Position position) {
     return position.instance().isPresent()
@@ -376,10 +395,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if the build is missing a swept event whose loss it has not accepted. Feeds that
-   * no instance has started to read are included. A caller that concludes from an empty backlog (no
-   * unprocessed events) that the build is up to date needs this check too, because swept events do
-   * not appear in a backlog.
+   * Returns true if the build is missing a swept event whose loss it has not accepted. Unlike
+   * {@link #hasMissed}, this method also checks the feeds that no instance has begun to read, and
+   * its reads are never stale. A caller that concludes from an empty backlog (no unprocessed
+   * events) that the build is up to date needs this check too, because swept events do not appear
+   * in a backlog.
    */
   public CompletionStage<Boolean> lacksSweptEvents(ProjectionState state) {
     return isBehindSweep(state, it -> OptionalLong.of(it.processedTo()), /* mayBeStale= */ false);

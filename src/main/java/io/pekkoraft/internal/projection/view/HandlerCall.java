@@ -51,8 +51,8 @@ public final class HandlerCall {
 
   /**
    * The keys whose puts were ignored because the call will be discarded anyway. A later read that
-   * might depend on such a put aborts the call. Otherwise a handler that loops until it sees its
-   * own change would never return.
+   * might depend on such a put aborts the call. If the read returned the old value instead, a
+   * handler that loops until it sees its own change would never return.
    */
   private final Set<String> leftOut = new HashSet<>();
 
@@ -178,8 +178,8 @@ public final class HandlerCall {
   /**
    * Returns the value of a row that a query has found, including uncommitted changes. For an
    * unchanged row, the value comes from the query, even if a lookup by key has loaded another
-   * revision of the row. At commit time, the store checks that the query's result is still current,
-   * and that check covers only the revision that the query has read.
+   * revision of the row. At commit time, the store checks that the query's result is still current.
+   * That check would not detect that a value from another revision is out of date.
    */
   Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();

@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * restart) has its own object.
  *
  * <p>An index is <em>in use</em> if it answers queries. Such an index must contain every row, so
- * the exception fails the processing of the event. A new index is not in use until entries have
- * been added for all existing rows, which its function may not be able to handle. No reader relies
- * on that index yet, so only the index is marked as failed, and the processing of events continues.
+ * the exception fails the processing of the event. A new index is not in use until all existing
+ * rows have been added to it, and its function may fail on one of these rows. No reader relies on
+ * that index yet, so only the index is marked as failed, and the processing of events continues.
  * This class is thread-safe.
  */
 final class IndexFailures {

@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 final class IndexKeys {
   /**
    * The marker byte for a part that is not null. Each part except the first is preceded by either
-   * this marker or {@link #NULL}, so that nulls sort last.
+   * this marker or {@link #NULL}, so that nulls sort last. The first part needs no marker, because
+   * a row without a value for that part is not indexed.
    */
   static final int PRESENT = 1;
 

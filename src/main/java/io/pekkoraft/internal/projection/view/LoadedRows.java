@@ -89,14 +89,20 @@ final class LoadedRows {
       return rest.isEmpty();
     }
 
-    /** Returns true if all stored rows of the range up to the given position are loaded. */
+    /**
+     * Returns true if all stored rows of the range up to {@code position} are loaded. A position is
+     * the byte string by which the query sorts a row.
+     */
     boolean reaches(Bytes position) {
       return rest.isEmpty()
           || !reads.isEmpty() && rest.get().compare(position, rest.get().start().orElseThrow()) < 0;
     }
   }
 
-  /** The rows and ranges that calls of a handler have tried to read, but that were not loaded. */
+  /**
+   * The rows and ranges that the projection's handler has tried to read, but that were not loaded
+   * yet.
+   */
   static final class Misses {
     final Set<String> keys = new LinkedHashSet<>();
 

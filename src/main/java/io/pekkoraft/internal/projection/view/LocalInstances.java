@@ -35,13 +35,14 @@ public final class LocalInstances implements Extension {
   /**
    * The status that a projection instance publishes on its node.
    *
-   * @param buildNumber the number of the build (the projection's offsets and rows since its
-   *     creation or a rebuild) in which the instance last started. It is negative until the store
-   *     has responded
+   * @param buildNumber identifies the <em>build</em> for which the instance last started. A build
+   *     is one pass of the projection over the events. The first build begins when the projection
+   *     is created, and each rebuild, which processes all events again, begins another. The number
+   *     is negative until the store has responded
    * @param hasEnded true if the instance's source has completed, or the instance has reached its
    *     maximum number of restarts
-   * @param failuresInARow the number of failures of the instance's runs and of its handler since it
-   *     last made progress
+   * @param failuresInARow how often the instance's stream or its handler has failed since the
+   *     instance last made progress
    * @param committed the number of envelopes that the instance has committed
    * @param pendingSince the creation time of the oldest envelope that the instance has received but
    *     not committed

@@ -112,8 +112,8 @@ public final class MemoryView<R> {
   }
 
   /**
-   * Runs one handler step and commits its changes. If the step fails, this method throws the
-   * failure.
+   * Runs a step, which is the application's handler applied to one envelope, and commits its
+   * changes. If the step fails, this method throws the failure.
    */
   public synchronized void commit(Step step) {
     var result =

@@ -22,8 +22,12 @@ import org.apache.pekko.persistence.query.TimestampOffset;
 
 /**
  * Formats the stored offsets of projections and computes their lag, for the status that an operator
- * sees. An object serves one status request, because it reads the current time only once. Its
- * methods may block, because they run the application's serializers. This class is not thread-safe.
+ * sees. In this class, an <em>entry</em> is an item that a projection processes, such as an event
+ * or a change of a durable state.
+ *
+ * <p>An inspector reads the current time only once, so each status request needs a new inspector.
+ * Its methods may block, because they run the application's serializers. This class is not
+ * thread-safe.
  */
 public final class OffsetInspector {
   private final EventClient client;

@@ -25,10 +25,13 @@ import scala.collection.immutable.Map$;
 
 /**
  * Sets the offset of a projection instance manually, for an operator or for Pekko's {@code
- * ProjectionManagement}. The same commit adds the move to the projection's list of skipped
- * envelopes (those that it has passed without processing them). If the projection has a view (a
- * read model in the event store), the status then reports the view as <em>incomplete</em>, because
- * the view may have missed or repeated events.
+ * ProjectionManagement}. In this class, "this store" is the library's event store, as opposed to
+ * other sources that a projection may read.
+ *
+ * <p>A record of the move is stored atomically with the new offset, in the list in which the
+ * projection records its skipped envelopes. If the projection has a view (a read model in the event
+ * store), the status then reports the view as <em>incomplete</em>, because the view may have missed
+ * or repeated events.
  *
  * @param state the state of the projection on which the move is based. The move fails if the offset
  *     has changed since this state was read
@@ -37,8 +40,10 @@ import scala.collection.immutable.Map$;
 public record OffsetMove(
     ActorSystem<?> system, StoredProjection stored, ProjectionState state, String key) {
   /**
-   * The minimum difference between the offsets that this store assigns to two entries. The values
-   * in between are reserved for the parts into which an event adapter may split an event.
+   * The minimum difference between the offsets that this store assigns to two entries (stored
+   * events or durable states). The lowest two bits of an offset are reserved to number the parts
+   * into which an event adapter may split an event. An offset that a migration has imported from
+   * another journal has no such bits, so imported offsets may differ by 1.
    */
   private static final int DISTANCE = 4;
 
@@ -134,9 +139,10 @@ public record OffsetMove(
   }
 
   /**
-   * Rejects a forward move that stops before the next event. If there is no next event, only a move
-   * by exactly one is rejected. An operator may try to skip an event by adding one to the offset,
-   * but that has no effect in this store, whose offsets are not consecutive.
+   * Rejects a forward move that would skip no event. An operator may try to skip an event by adding
+   * one to the offset, but that has no effect in this store, whose offsets are not consecutive. A
+   * move is therefore rejected if it stops before the next event. If there is no next event, only
+   * the typical mistake, a move by exactly one, is rejected.
    */
   private void requirePassesAnEvent(long from, long offset, Optional<Entry> next) {
     if (next.map(it -> it.offset() > Offsets.ofWhole(offset)).orElse(offset == from + 1)) {

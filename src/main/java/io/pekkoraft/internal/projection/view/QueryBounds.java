@@ -18,9 +18,9 @@ import java.util.Optional;
  * rows). One range is enough because a query specifies exact values for the leading parts of a
  * compound key or index value, and its other conditions apply only to the next part.
  *
- * <p>For example, the range for {@code within("ann").above(5)} starts after all positions that
- * begin with the encodings of "ann" and 5, and ends after all positions that begin with the
- * encoding of "ann".
+ * <p>For example, {@code within("ann").above(5)} selects the rows whose first part is "ann" and
+ * whose second part is above 5. Its range starts after all positions that begin with the encodings
+ * of "ann" and 5, and ends after all positions that begin with the encoding of "ann".
  */
 final class QueryBounds {
   private final ViewQuery.Parts<?> query;

@@ -114,7 +114,11 @@ public record RebuildSwitchover(
 
   /**
    * Switches to the rebuild if the rebuild catches up in time. Otherwise, this method thaws the
-   * served build, unless that build must stay frozen for the whole rebuild (see {@link
+   * served build.
+   *
+   * <p>The exception is a served build that is not known to read only from this store. It stays
+   * frozen until the rebuild ends. With a source such as Kafka, the two builds would be consumers
+   * in one consumer group, and each would receive only some of the records (see {@link
    * RebuildRules#canRunBesideRebuild}).
    *
    * @param frozen a state that was read during the freeze. Until it is thawed, the served build
@@ -161,16 +165,18 @@ public record RebuildSwitchover(
 
   /**
    * Returns true if the rebuild processes all events that are stored now, within the given number
-   * of pauses. The result is false if the projection is paused, or if {@link RebuildRules#obstacle}
-   * prevents the switch.
+   * of calls of {@link #pause}. The result is false if the projection itself is paused, for example
+   * with {@code ctl pause}. It is also false if something else prevents the switch, such as an
+   * instance of the rebuild that has not started (see {@link RebuildRules#obstacle}).
    */
   private CompletionStage<Boolean> hasAllEvents(ProjectionState state, int pauses) {
     if (!isReady(state)) {
       return completedStage(false);
     }
-    // Also check whether deleted events were physically removed before the rebuild had read them.
-    // Such events do not appear in the backlog, and the rebuild's stored state may not show their
-    // loss yet.
+    // Also check that the rebuild has missed no events. The store first only marks an event as
+    // deleted, and physically removes ("sweeps") it later. An event that was swept before the
+    // rebuild had read it does not appear in the backlog, and the rebuild's stored state may not
+    // show the loss yet.
     var gaps = new GapDetector(stored, buildNumber);
     return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
         .thenCompose(

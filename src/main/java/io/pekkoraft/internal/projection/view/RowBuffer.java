@@ -42,8 +42,8 @@ final class RowBuffer {
   private static final int MAX_TRIALS = 4;
 
   /**
-   * The maximum size of a commit that fits in one Raft command. Only a transaction with a single
-   * step may make a larger commit.
+   * The maximum size of a commit that fits in one Raft command. A larger commit is stored in
+   * pieces, with several commands. Only a transaction with a single step may make such a commit.
    */
   final int maxBytes;
 

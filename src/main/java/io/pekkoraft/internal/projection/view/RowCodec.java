@@ -85,7 +85,8 @@ final class RowCodec<R> {
 
   /**
    * Returns the same key as {@link #storedKey}, and also enforces the size limit. This method is
-   * for the keys that a handler uses, because they become part of a commit.
+   * for the keys that the projection's handler uses, because they become part of a commit (the
+   * atomic write of the changed rows and the projection's new offset).
    */
   String validKey(Object key) {
     var stored = storedKey(key);
@@ -124,8 +125,9 @@ final class RowCodec<R> {
   /**
    * Serializes a row and computes its index keys.
    *
-   * @param maxBytes the maximum size of a commit that fits in one Raft command, which must have
-   *     room for the row and its index keys
+   * @param maxBytes the maximum size of a commit (the atomic write of changed rows and offsets)
+   *     that fits in one Raft command. The row may take half of this size and its index keys a
+   *     quarter, so that both fit in one command
    */
   RowChange encode(String key, R row, int maxBytes) {
     if (row == null) {

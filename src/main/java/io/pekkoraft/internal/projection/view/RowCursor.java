@@ -17,9 +17,10 @@ import java.util.OptionalLong;
  * continue a query.
  *
  * @param range the rows that remain to be read
- * @param clearedIn a number that changes when the view is dropped, as reported with the previous
- *     page, or empty before the first page. {@link StoredProjection#scan} compares this number to
- *     detect that the view was dropped between two pages
+ * @param clearedIn a marker that was returned with the previous page, or empty before the first
+ *     page. The store changes the marker when the view is dropped (deleted) and starts again empty.
+ *     {@link StoredProjection#scan} compares the markers to detect that the view was dropped
+ *     between two pages
  */
 public record RowCursor(RowRange range, OptionalLong clearedIn) {
 

@@ -29,6 +29,9 @@ import org.apache.pekko.Done;
  * the rows of its view (the read model that the projection fills). The projection's instances, the
  * readers of the view, and operator commands send their requests through this class.
  *
+ * <p>A <em>build</em> is one set of the view's rows. A rebuild of the projection fills a second
+ * build, and the view serves the old build to readers until the rebuild has finished.
+ *
  * <p>Each request is retried until the timeout, as described at {@link EventClient#ask}. Callbacks
  * on the returned stages must not block. This class is thread-safe.
  */
@@ -56,8 +59,8 @@ public record StoredProjection(String name, EventClient client, Duration timeout
 
   /**
    * Advances a {@link SliceHandover}, which moves slices from one projection instance to another.
-   * The instance with the given key requests the slices that it needs from their current owners,
-   * and responds to the instances that have requested its own slices. This costs a write, so
+   * The instance with the given key requests the slices that it needs from their current owners. It
+   * also responds to the other instances that have requested slices from it. This costs a write, so
    * nothing is sent unless a handover is in progress.
    *
    * @param polled the latest state of the projection that the instance has read
@@ -74,8 +77,8 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * Reads rows by key from the build (the set of rows) that the view currently serves to readers.
-   * If the rows do not all fit in one page, the result covers only the first keys.
+   * Reads rows by key from the build that the view currently serves to readers. If the rows do not
+   * all fit in one page, the result covers only the first keys.
    *
    * <p>The stage fails with an {@link IllegalStateException} if the view is incomplete because one
    * of its projection instances was rejected, that is, not allowed to start because it would have
@@ -95,10 +98,10 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * Reads the next page of a query from the build (the set of rows) that the view currently serves
-   * to readers. The stage fails with an {@link IllegalStateException} if rows could be missing from
-   * the result, for example because the queried index is incomplete or the view was dropped after
-   * the previous page.
+   * Reads the next page of a query from the build that the view currently serves to readers. The
+   * stage fails with an {@link IllegalStateException} if rows could be missing from the result, for
+   * example because the queried index is incomplete or the view was dropped after the previous
+   * page.
    */
   public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
     var scans = List.of(new Scan(cursor.range(), detail, limit));

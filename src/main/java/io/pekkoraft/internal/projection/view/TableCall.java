@@ -18,11 +18,12 @@ import java.util.function.UnaryOperator;
  * {@link HandlerCall} uses. Every read deserializes the row again, so a handler that modifies the
  * returned object cannot change the buffered row.
  *
- * <p>Rows are loaded in bulk: if a handler needs rows that are not loaded yet, its call is normally
+ * <p>Rows are loaded in bulk: if a handler needs rows that are not loaded yet, its call is
  * discarded and then repeated after they have been loaded (see {@link RowBuffer}). A method that
  * returns rows, such as {@link #get}, aborts the handler's call in that case. A method that only
  * changes rows, such as {@link #update}, lets the call continue, in order to discover which other
- * rows the handler needs.
+ * rows the handler needs. After a few discarded calls for one envelope, the next call instead
+ * blocks until its rows are loaded.
  *
  * @param <R> the row type of the table on which the methods with key parameters operate
  */
@@ -106,8 +107,8 @@ public final class TableCall<R> {
     var codec = codecOf(query);
     for (var match : find(query, Detail.VALUES, ALL).orElse(List.of())) {
       if (call.mayPut(match.key())) {
-        // Look up the current value, because the function may have changed or deleted this row
-        // while it was applied to an earlier row.
+        // Look up the current value, because the call of the function for an earlier row may have
+        // changed or deleted this row.
         call.valueOf(match)
             .ifPresent(
                 it -> call.put(codec, match.key(), change.apply(codec.decode(match.key(), it))));

@@ -33,16 +33,19 @@ import org.apache.pekko.stream.javadsl.Source;
  * fills). The view readers of the Java and Scala APIs delegate to this class. It is thread-safe.
  *
  * <p>A single request to the event store is limited in size and duration, so a large result is read
- * in several <em>parts</em>. The projection continues to commit between the parts. A <em>large
- * change</em> is a commit to the view that does not fit in one Raft command. If a large change
- * happens between two parts, {@link #page}, {@link #count} and {@link #getAll} start over, so that
- * their result does not contain only some of that change. {@link #stream} cannot start over,
- * because it has already emitted its earlier parts.
+ * in several <em>parts</em>. Each part shows the view at one instant, but the projection continues
+ * to commit between the parts. A result with several parts may therefore contain only some of the
+ * rows that an ordinary commit has changed.
+ *
+ * <p>The API promises more for a <em>large change</em>, which is a commit to the view that does not
+ * fit in one Raft command: {@link #page}, {@link #count} and {@link #getAll} see all of it or none
+ * of it. They start over if a large change happens between two parts. {@link #stream} cannot start
+ * over, because it has already emitted its earlier parts.
  *
  * <p>The event store returns rows as bytes and this class deserializes them, so the application's
  * serializers never run on the threads that read the store.
  *
- * @param <R> the row type of the table on which the methods with key parameters operate
+ * @param <R> the row type of the table that {@link #get} and {@link #getAll} read
  */
 public final class ViewReads<R> {
   /**
@@ -73,8 +76,9 @@ public final class ViewReads<R> {
   private final Optional<ViewTable<R>> table;
 
   /**
-   * Implements the methods that wait for the view to catch up. Empty for in-memory tables, which
-   * never lag behind the events.
+   * Implements the methods that wait for the view to catch up. Empty for a {@link MemoryView}, the
+   * in-memory substitute for tests. A test applies events to such a view synchronously, so there is
+   * nothing to wait for.
    */
   private final Optional<ViewWaits> waits;
 

@@ -28,8 +28,8 @@ import org.apache.pekko.Done;
 /**
  * A single wait for a view (a read model in the event store) to catch up with a {@link WaitGoal},
  * such as "event 7 of this entity". {@link ViewWaits} creates one object for each call by the
- * application. The wait applies to the build (the set of rows) that the view serves to readers, and
- * writes nothing.
+ * application. While a view is being rebuilt, it has two sets of rows, called builds. The wait
+ * applies to the build that readers see, and writes nothing.
  *
  * <p>A wait normally consists of one {@link AwaitView} request to the leader of the event group
  * (the Raft group) that stores the view. The request is a long poll: the leader <em>holds</em> it
@@ -172,10 +172,10 @@ final class ViewWait {
   }
 
   /**
-   * Continues a wait that the leader could not decide, and fails it if the goal can never be
-   * reached. If the store has only one event group, this method calls {@link #finish} directly.
-   * Otherwise, it first searches the groups for unprocessed events, which the leader cannot do, and
-   * waits again if it finds any.
+   * Continues a wait after the leader has reported no obstacle, but could not confirm that the view
+   * includes the goal. The wait fails if the goal can never be reached. If the store has only one
+   * event group, this method calls {@link #finish} directly. Otherwise, it first searches the
+   * groups for unprocessed events, which the leader cannot do, and waits again if it finds any.
    *
    * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
    *     or an earlier event of the same entity
@@ -222,8 +222,17 @@ final class ViewWait {
    * Completes the wait after the projection's offsets have passed the goal. The offsets do not
    * prove that the events were processed, so the wait fails if a relevant event may have been
    * skipped (passed without processing it), or swept (physically removed) before the projection
-   * read it. A skip that the store has listed as a record fails only a wait for an event (see
-   * {@code hasSkipped} at {@link #decide}), and not a wait for {@link WaitGoal.Current}.
+   * read it.
+   *
+   * <p>The store keeps a list of the skipped events, up to a size limit. If the list has
+   * overflowed, or if an offset of the projection was set manually or to an initial value, it is
+   * unknown which events are missing, and every wait fails. A skip that is on the list fails only a
+   * wait for that event or for a later event of the same entity. A wait for {@link
+   * WaitGoal.Current} ignores the list, because a single skip would otherwise make all later waits
+   * of that kind fail.
+   *
+   * @param hasSkipped true if the list may contain the awaited event, or an earlier event of the
+   *     same entity
    */
   private CompletionStage<Void> finish(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     if (state.skips().isMoved() || state.skips().hasUnlisted()) {

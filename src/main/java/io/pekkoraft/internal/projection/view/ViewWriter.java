@@ -53,6 +53,10 @@ import scala.concurrent.ExecutionContextExecutor;
  * the same row concurrently, the event store rejects the second commit as a conflict, and that
  * instance's writer runs its steps again on the new value.
  *
+ * <p>The handler reads from rows that the transaction has loaded into memory. A call of the handler
+ * that reads any other row is normally discarded. The writer then loads the missing rows of many
+ * steps together, and calls the handler again (see {@link RowBuffer}).
+ *
  * <p>The writer also performs the <em>backfill</em>, which adds the existing rows to a newly
  * declared index.
  */
@@ -91,8 +95,9 @@ public final class ViewWriter {
   private boolean hasWaitedForIndex;
 
   /**
-   * One of the offsets that the latest transaction stored. A replica that has applied this offset
-   * may serve the reads of the next transaction without a quorum (see {@link RowSource}).
+   * One of the projection offsets that the latest transaction stored. A replica that contains this
+   * offset has applied that transaction, and may serve the reads of the next transaction without a
+   * quorum (see {@link RowSource}).
    *
    * <p>The value is empty while reads must be linearizable. That is the case before the first
    * commit of the run, and from the retry of a transaction until a later transaction commits on its
@@ -245,9 +250,9 @@ public final class ViewWriter {
    * such as an exception from the handler, may have been caused by outdated or corrupt rows, so the
    * transaction is repeated with linearizable reads.
    *
-   * <p>The leader validates the reads of each transaction, but that would not detect all such rows.
-   * The leader compares only the revision numbers of rows, so it does not notice a corrupt value,
-   * and it can reject a transaction as too large before it validates the reads.
+   * <p>The leader's validation of the reads cannot replace this repetition, for two reasons. First,
+   * the leader compares only the revision numbers of rows, so it does not notice a corrupt value.
+   * Second, the leader can reject a transaction as too large without having validated its reads.
    */
   private final class Attempts {
     final List<? extends Step> steps;
@@ -284,9 +289,12 @@ public final class ViewWriter {
     }
 
     /**
-     * Loads the rows that the steps are missing, and then runs the handler again. If the rows that
-     * the next step needs span several pages, all of these pages are loaded before the handler
-     * runs.
+     * Loads the rows that the discarded calls of the handler tried to read, and then calls the
+     * handler again. One response of the event store may contain only some of these rows, so
+     * loading is repeated until the next step has the rows that it asked for.
+     *
+     * @param needed the missing rows of the next step
+     * @param expected the rows to request first, which may include rows for later steps
      */
     CompletionStage<Result> load(RowBuffer buffer, Misses needed, Misses expected) {
       return buffer
@@ -364,9 +372,9 @@ public final class ViewWriter {
   }
 
   /**
-   * Updates the writer's record of which indexes are in use, that is, answer queries, from a newly
-   * read state of the view. If the function of such an index throws, the processing of the envelope
-   * fails; see {@link IndexFailures}.
+   * Records which indexes answer queries according to a newly read state of the view. If the
+   * function of such an index throws, the processing of the envelope fails. If the function of any
+   * other index throws, only that index fails. See {@link IndexFailures}.
    */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());
@@ -383,9 +391,11 @@ public final class ViewWriter {
 
   /**
    * Returns true if {@link #backfillSome} has work to do for the indexes that this run declares.
-   * During a rolling deployment, a run on another node may have stored a different set of indexes
-   * in {@code view}. The result is then false if all of this run's indexes are complete, because a
-   * backfill would replace that set, and so remove the other run's indexes.
+   *
+   * <p>During a rolling deployment, a run on another node may have stored a different set of
+   * indexes in {@code view}. This run then needs a backfill only if one of its own indexes is
+   * incomplete. Otherwise it leaves the stored set alone, because its backfill would replace that
+   * set and thus remove the other run's indexes.
    */
   public boolean needsBackfill(ViewState view) {
     return !view.indexes().complete().containsAll(codec.indexIds)
@@ -399,11 +409,11 @@ public final class ViewWriter {
    * writer's transactions.
    *
    * <p>If a backfill is needed, but another run has stored a different set of indexes in the view's
-   * state, this method computes no entries. It only stores this run's set again, which restarts the
-   * backfill.
+   * state, this method computes no entries. It only stores this run's set again, and returns false.
+   * The backfill of that set starts when the projection instance next polls the view's state.
    *
-   * @return a stage with true if the caller should call this method again, or false if the backfill
-   *     has finished or another run has changed the state of the indexes
+   * @return a stage with true if the caller should call this method again at once, or false if the
+   *     backfill has finished or another run has changed the state of the indexes
    */
   public CompletionStage<Boolean> backfillSome() {
     var stored = run.stored();

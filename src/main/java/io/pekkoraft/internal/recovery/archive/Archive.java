@@ -23,8 +23,9 @@ import java.util.zip.GZIPInputStream;
 /**
  * Reads and writes the objects of an archive, which is the continuous backup for point-in-time
  * recovery. The archive is stored in a directory or in S3, and consists mainly of base backups
- * (full backups) and segments (the writes of a few seconds each). These objects are grouped into
- * archive generations, each of which is written by a single node:
+ * (full backups) and segments (the writes of a few seconds each). Each segment is stored together
+ * with a catalog, which is the table of contents of the whole archive at that time. These objects
+ * are grouped into archive generations, each of which is written by a single node:
  *
  * <pre>
  *   claims/G                    the marker of {@link ArchiveGeneration} G, which contains its random ID

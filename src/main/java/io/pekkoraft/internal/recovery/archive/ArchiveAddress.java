@@ -16,9 +16,8 @@ import java.util.Optional;
 public record ArchiveAddress(
     String location, @JsonFormat(shape = JsonFormat.Shape.STRING) Optional<Long> clusterId) {
   /**
-   * Checks that {@code archive} belongs to the cluster, and returns a planner for restores from its
-   * newest segment (the last uploaded object with writes). The archive may be a copy of the archive
-   * at {@link #location}.
+   * Checks that {@code archive} belongs to the cluster, and returns a planner for restores from
+   * that archive. The archive may be a copy of the archive at {@link #location}.
    *
    * <p>The archive is also rejected if {@link #clusterId} is empty, because the node's location may
    * then belong to another cluster. This happens, for example, if a staging system is configured

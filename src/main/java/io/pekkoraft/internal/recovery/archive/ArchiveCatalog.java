@@ -12,25 +12,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The table of contents of the whole archive (the continuous backup) as of one segment, which is an
- * object with the writes of a few seconds. The catalog lists the {@linkplain ArchiveGeneration
- * archive generations} (the periods in which one node, the archiver, wrote the archive), the base
- * backups (full backups), the gaps (places where writes are missing), and the time ranges in which
- * the cluster's clock was trusted.
+ * The table of contents of the whole archive (the continuous backup) at the time when one segment
+ * was written. A segment is an object (a file in the archive) that contains the writes of a few
+ * seconds. The catalog lists the {@linkplain ArchiveGeneration archive generations} (the periods in
+ * which one node, the archiver, wrote the archive), the base backups (full backups), the gaps
+ * (places where writes are missing), and the time ranges in which the cluster's clock was trusted,
+ * that is, considered correct.
  *
  * <p>A single catalog file would have to be overwritten after every upload, possibly by two
  * archiving nodes at once. Instead, each segment starts with its own catalog, and the catalog of
  * the newest segment is authoritative. The catalog stays small because it does not list the
  * segments. Segments are numbered consecutively across the whole archive, and their object names
  * are derived from their numbers. For example, if archive generation 3 starts at segment 101, then
- * segment 142 is {@code generation-3/ID/segment-42}.
+ * segment 142 is {@code generation-3/ID/segment-42}, where {@code ID} is a random ID that is new
+ * for each generation.
  *
  * @param format the version of the library's storage formats that was active when the segment was
  *     written
  * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck},
  *     which verifies that the archive belongs to this cluster; see {@link SegmentId}
- * @param end the number of this catalog's segment, the latest trusted time, and the offset (the
- *     position in the order of all writes to the event store) up to which writes are archived
+ * @param end the number of this catalog's segment, the end of the last range in {@code times}, and
+ *     the offset (the position in the order of all writes to the event store) up to which writes
+ *     are archived
  * @param positions for each event group (a Raft group of the event store), the last batch of writes
  *     that is completely archived
  * @param bytes the total compressed size of all segments so far, including the segments that have
@@ -150,7 +153,8 @@ record ArchiveCatalog(
 
   /**
    * Returns a copy of this catalog with a permanent gap after its segment. The gap records that the
-   * writes which follow the segment can no longer be archived.
+   * writes which follow the segment can no longer be archived. In contrast, a gap that is caused by
+   * an unreadable segment disappears if an operator puts that segment back.
    */
   ArchiveCatalog withGap(String cause) {
     var reason =

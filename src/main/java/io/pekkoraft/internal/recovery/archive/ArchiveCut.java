@@ -7,10 +7,11 @@ import java.util.stream.IntStream;
 
 /**
  * Identifies the state of all event groups (the Raft groups of the event store) at one position of
- * the archive (the continuous backup). A restore or a standby (a copy of the data that keeps
- * applying new writes from the archive) uses cuts to describe both its target and how far it has
- * come. Two restores that have reached equal cuts have equal data, even if they started from
- * different base backups.
+ * the archive, which is the continuous backup.
+ *
+ * <p>A restore uses cuts to describe both its target and how far it has come. So does a standby,
+ * which is a copy of the data that keeps applying new writes from the archive. Two restores that
+ * have reached equal cuts have equal data, even if they started from different base backups.
  *
  * @param end the position in the archive: a segment (an uploaded object with a range of writes), an
  *     offset (a position in the order of all writes to the event store), and a time
@@ -18,8 +19,8 @@ import java.util.stream.IntStream;
  *     the archive) that contains the segment of {@code end}. The segment number alone is ambiguous,
  *     because a deposed archiver may have written a different segment with the same number
  * @param format the format version of the data
- * @param positions for each group, the last batch that the cut includes completely. A group commits
- *     its writes in numbered batches
+ * @param positions for each group, the last batch whose writes are all included in the cut. A group
+ *     commits its writes in numbered batches
  */
 public record ArchiveCut(
     ArchivePosition end, ArchiveGeneration generation, int format, List<BatchPosition> positions) {

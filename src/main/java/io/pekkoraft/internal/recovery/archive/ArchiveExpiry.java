@@ -16,20 +16,24 @@ import java.util.function.LongPredicate;
 
 /**
  * The background task that enforces {@code archive.retention} for the archive (the continuous
- * backup). It deletes the {@linkplain ArchiveGeneration archive generations} that are not needed
- * for a restore to any time within the retention period.
+ * backup). It deletes the data that is not needed for a restore to any time within the retention
+ * period.
+ *
+ * <p>The archive is divided into consecutively numbered {@linkplain ArchiveGeneration generations}.
+ * A generation is a folder with the objects (files) that one node has uploaded during one period,
+ * which normally lasts at most a day. This task deletes only whole generations.
  *
  * <p>Deleting each object by its age would be wrong, because a restore needs the last base backup
- * before the target time and all segments (the subsequent writes) from that backup on. Older data
- * therefore expires only when a later base backup is as old as the retention period, has not failed
- * a restore drill (a test restore), and is still intact. For example, with a retention of 7 days
- * and base backups on days 0 and 7, the first backup and the segments of the first week expire on
- * day 14.
+ * (full backup) before the target time and all segments (the subsequent writes) from that backup
+ * on. Older data therefore expires only when a later base backup is as old as the retention period,
+ * has not failed a restore drill (a test restore), and is still intact. For example, with a
+ * retention of 7 days and base backups on days 0 and 7, the first backup and the segments of the
+ * first week expire on day 14.
  *
  * <p>Expired generations are first removed from the {@link ArchiveCatalog}. Their objects are
  * deleted after a grace period of up to an hour, which allows a running restore to finish. Ages are
- * measured in {@link ElapsedTime}, so a wall clock that jumps ahead does not cause any deletion.
- * This class is not thread-safe.
+ * measured in {@link ElapsedTime}, which counts only the time during which the cluster runs. A wall
+ * clock that jumps ahead therefore does not cause any deletion. This class is not thread-safe.
  */
 final class ArchiveExpiry implements BackgroundTasks.Task {
   private static final Duration MAX_GRACE = Duration.ofHours(1);
@@ -138,10 +142,13 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
    * The second phase of an expiry. This job deletes the archive generations whose grace period has
    * elapsed, one segment or one backup per step.
    *
-   * <p>Within a generation, objects are deleted from the highest number to the lowest, so that the
-   * remaining objects can still be found by number after an interruption. The marker object whose
-   * creation started each {@link ArchiveGeneration} is kept, because the search for the newest
-   * generation relies on markers that are numbered consecutively from 1.
+   * <p>The segments and the backups of a generation are each numbered from 1, and this job finds
+   * them by probing which numbers exist. It deletes them from the highest number to the lowest, so
+   * that an interruption leaves no gap that would hide the remaining objects.
+   *
+   * <p>A node starts an {@link ArchiveGeneration} by creating a marker object with the generation's
+   * number. The markers are kept, because the search for the newest generation relies on markers
+   * that are numbered consecutively from 1.
    */
   private final class Deletion implements BackgroundJob {
     private final ArchiveGeneration own;

@@ -21,7 +21,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  *     consecutively from 1
  * @param archiverId a random ID that is new for each generation. The ID is part of the name of
  *     every object in the generation's folder, so two archivers never write the same object, even
- *     if a server lets both of them create the marker
+ *     if a faulty object store lets both of them create the marker
  */
 record ArchiveGeneration(
     @JsonProperty("generation") int number, @JsonProperty("writer") String archiverId) {

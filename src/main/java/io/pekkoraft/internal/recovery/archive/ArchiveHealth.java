@@ -22,8 +22,9 @@ final class ArchiveHealth {
   /**
    * The current readings of the node's clocks.
    *
-   * @param now the wall-clock time that a majority of the nodes confirms. After a sudden jump of
-   *     the clocks, this time follows only with a delay
+   * @param now the wall-clock time, checked against the clocks of the other nodes (see {@code
+   *     ClusterClock}). If the clocks suddenly jump, this time normally ignores the jump for 15
+   *     minutes
    * @param uptime the time since the node started
    */
   record Times(Instant now, Duration uptime) {}

@@ -77,8 +77,8 @@ record ArchiveInventory(
    *
    * @param below the generations with a lower number have been removed from the catalog
    * @param deletedBelow the generations with a lower number have also been deleted from the archive
-   * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} when {@code below} was
-   *     last raised
+   * @param elapsedMillis the time at which {@code below} was last raised, on the archive's own
+   *     clock ({@link ArchiveCatalog#elapsedMillis}), which stands still while no node is running
    */
   record Expired(int below, int deletedBelow, long elapsedMillis) {}
 
@@ -86,13 +86,15 @@ record ArchiveInventory(
    * Describes a gap or a damaged object that was found in the archive.
    *
    * @param reason the message for the operator
-   * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} when the loss was found
+   * @param elapsedMillis the time at which the loss was found, on the archive's own clock ({@link
+   *     ArchiveCatalog#elapsedMillis})
    */
   record Loss(String reason, long elapsedMillis) {}
 
   /**
-   * Returns the chain from a base backup to the next gap, or to {@code end} if no gap follows.
-   * Returns empty if nothing can be restored from the backup.
+   * Returns the chain of a base backup: the backup together with the segments that follow it, up to
+   * the next gap, or up to {@code end} if no gap follows. Returns empty if nothing can be restored
+   * from the backup.
    */
   Optional<BackupChain> chainOf(BaseBackup base, ArchivePosition end) {
     var last = gapAfter(base).map(Gap::before).orElse(end);

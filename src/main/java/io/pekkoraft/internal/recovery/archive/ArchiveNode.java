@@ -48,14 +48,19 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>The {@link Archiver} uploads new writes as a segment in each of its periodic
  *       <em>rounds</em>.
- *   <li>The {@link BackgroundTasks} take base backups, verify the archive, and delete expired data.
+ *   <li>The {@link BackgroundTasks} take base backups (full backups), verify the archive, and
+ *       delete expired data.
  *   <li>The {@link MachineSnapshotTask} uploads snapshots of the machine groups, which are the Raft
  *       groups that run the application's own state machines.
  * </ul>
  *
  * Every node on which the archive is enabled runs these jobs, but only the node that leads the
- * first Raft group of the event store, called <em>the archiver</em>, uploads data. The
- * application's writes never wait for the jobs.
+ * first Raft group of the event store uploads data. In lowercase, <em>the archiver</em> means that
+ * node. The application's writes never wait for the jobs.
+ *
+ * <p>The {@link OwnershipCheck} forbids the cluster to write to the archive location if the
+ * location does not seem to hold this cluster's archive, for example because it was emptied or
+ * another cluster is writing to it.
  *
  * <p>This class also serves the operator's archive commands, and uploads the last writes during a
  * coordinated shutdown. It is thread-safe, and its methods do not block.
@@ -130,8 +135,10 @@ public final class ArchiveNode {
 
   /**
    * An actor system setup for a node in a simulation test. It supplies the object store, a small
-   * segment size, and replacements for the two records that a real node keeps on its disk: its
-   * {@link LastSeenSegment} and its {@link DurableWriteGate.Mark}.
+   * segment size, and replacements for the two records that a real node keeps on its disk. One is
+   * the node's {@link LastSeenSegment}. The other is its {@link DurableWriteGate.Mark}, which
+   * records whether the node must reject writes because another cluster may take over from the
+   * archive.
    */
   static final class Simulated extends Setup {
     private final ObjectStore store;
@@ -154,8 +161,9 @@ public final class ArchiveNode {
   /**
    * The result of {@link #archiveAll}.
    *
-   * @param catalog the catalog (the archive's table of contents, which is part of each segment) of
-   *     a segment up to which the archive contains all of the requested writes
+   * @param catalog the archive's table of contents, as stored in one of the segments. That segment
+   *     and the earlier ones cover all writes that were acknowledged before {@code archiveAll} was
+   *     called
    * @param machines the folder of the newest set of machine group snapshots, or empty if there are
    *     no machine groups
    */
@@ -365,8 +373,8 @@ public final class ArchiveNode {
     }
   }
 
-  // Closing the cluster for writes, notifying a standby of an erasure, and the last upload before a
-  // shutdown.
+  // The following methods stop the cluster without losing writes (ctl close, or a shutdown), and
+  // write the note that ctl erase leaves in the archive.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;
@@ -392,8 +400,9 @@ public final class ArchiveNode {
    */
   CompletionStage<Archived> archiveAll() {
     return archiver
-        // Run a round first, because snapshots are stored in the folder of an ArchiveGeneration,
-        // and a node that has just become the archiver starts its generation in a round.
+        // Run a round first. Snapshots are stored in the folder of the current ArchiveGeneration (a
+        // period in which one node is the archiver), and a node that has just become the archiver
+        // has no such folder until a round has started a generation.
         .catchUp()
         .thenApplyAsync(earlier -> machines.storeNow(), snapshots.mailbox())
         .thenCompose(stored -> stored)
@@ -449,7 +458,7 @@ public final class ArchiveNode {
                     + ".timeout."));
   }
 
-  // The status and the operator's commands.
+  // The following methods report the status and serve the operator's commands.
 
   private Optional<String> problem() {
     return segments

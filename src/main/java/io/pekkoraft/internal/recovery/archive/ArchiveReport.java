@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node's view of the archive (the continuous backup), which the nodes exchange in every
- * periodic round of their {@link Archiver}. The node that uploads segments (objects with the newest
- * writes), called the archiver, needs the reports for the {@link OwnershipCheck}, which verifies
- * that the archive belongs to this cluster. The other nodes learn from the reports which segment is
- * the newest, so that they can read it.
+ * One node's view of the archive (the continuous backup). Every node runs an {@link Archiver},
+ * which exchanges these reports in each of its periodic rounds. Only one node, called <em>the
+ * archiver</em>, uploads segments (objects with the newest writes). That node needs the reports for
+ * the {@link OwnershipCheck}, which verifies that the archive belongs to this cluster. The other
+ * nodes learn from the reports which segment is the newest, so that they can read it.
  *
  * @param location the archive location that the reporting node is configured to use
  * @param lastSeen the newest segment that the node has read at that location
- * @param identityMatch whether the node's name and data directory path have changed since it read
- *     that segment. Such a change suggests that the node runs on a cloned disk
+ * @param identityMatch whether the node's name and data directory path are still the same as when
+ *     it read that segment. A change suggests that the node runs on a cloned disk
  * @param archiverId the ID of the last {@link ArchiveGeneration} (a period in which one node is the
  *     archiver) that the node's current process has started
  * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself

@@ -40,15 +40,17 @@ final class ArchiveScrub {
   private final Throttle throttle;
 
   /**
-   * The progress of the most recent scrub pass.
+   * The progress of the most recent scrub pass. The times are values of {@link
+   * ArchiveCatalog#elapsedMillis}, a clock that advances only while a node is running.
    *
-   * @param beganMillis the value of {@link ArchiveCatalog#elapsedMillis} when the pass started
-   * @param fullMillis the value of {@link ArchiveCatalog#elapsedMillis} when the most recent full
-   *     pass started. It equals {@code beganMillis} if this pass is a full pass
-   * @param upTo the base backups whose {@link BaseBackup#startSegment} is at most this number have
-   *     not been completely processed yet. The value is 0 when the pass has finished
+   * @param beganMillis the time at which the pass started
+   * @param fullMillis the time at which the most recent full pass started. It equals {@code
+   *     beganMillis} if this pass is a full pass
+   * @param upTo a segment number. The pass has not finished the base backups whose {@link
+   *     BaseBackup#startSegment} is at most this number. The value is 0 when the pass has finished
    * @param resumeToken the point at which to continue reading the segments after the base backup
-   *     that {@code upTo} identifies, or empty if the pass has not started on those segments
+   *     whose start segment equals {@code upTo}, or empty if the pass has not started on those
+   *     segments
    */
   record Progress(
       long beganMillis,

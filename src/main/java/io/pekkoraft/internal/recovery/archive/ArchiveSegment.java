@@ -35,8 +35,8 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
   }
 
   /**
-   * Returns, for each group, the position of the last batch that is completely covered at the end
-   * of this segment.
+   * Returns, for each group, the number and the running hash of the last batch that has no write
+   * above {@link #to}.
    */
   List<BatchPosition> positions() {
     return positionsAt(to);
@@ -47,13 +47,13 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
   }
 
   /**
-   * Passes the changes up to {@code offset} to {@code receiver}, once for each group that has such
-   * changes.
+   * Passes the puts and deletes of the writes up to {@code offset} to {@code receiver}, once for
+   * each group that has such writes.
    *
    * @param withParts determines what happens to a batch that has writes on both sides of {@code
    *     offset}. If false, the batch is left out. If true, its writes up to {@code offset} are
-   *     included, followed by a change that stores the last offset of those writes as the group's
-   *     highest offset, as a whole batch would do. The whole batch may still be applied later
+   *     included. One more put then records the last offset of those writes as the group's highest
+   *     offset, which a whole batch does by itself. The whole batch may still be applied later
    */
   void applyThrough(long offset, boolean withParts, BiConsumer<Integer, Mutations> receiver) {
     for (var group = 0; group < perGroup.size(); group++) {

@@ -13,17 +13,21 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Reads an archive (the continuous backup) while the archive grows. It is used by restores and by a
- * standby, which is a copy of the data that keeps applying new archive segments so that it can take
- * over from the cluster.
+ * Reads an archive (the continuous backup) while the archive grows. The archive grows by
+ * <em>segments</em>, each of which is an uploaded object with the writes since the previous
+ * segment. This class is used by restores and by a standby, which is a copy of the data that keeps
+ * applying new segments so that it can take over from the cluster.
  *
  * <p>A {@link RestorePlanner} selects one {@link BackupChain}, that is, a base backup (a full
  * backup) and the unbroken sequence of segments after it. A standby can outlive such a chain: the
  * chain's base backup eventually expires, and a segment may be lost after the standby has applied
  * it. To advance, this class therefore checks only that the next segment continues the state that
- * the reader has reached, which is described by an {@link ArchiveCut}. The check compares the
- * running hash that each event group (Raft group of the event store) maintains over its batches of
- * writes.
+ * the reader has reached, which is described by an {@link ArchiveCut}.
+ *
+ * <p>A cut has an <em>offset</em>, which is a place in the order of all writes to the event store.
+ * It also has a <em>position</em> for each event group (Raft group of the event store): the number
+ * of the group's last batch of writes, and a running hash over its batches. The check compares
+ * these hashes.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
  * thread-safe.
@@ -278,9 +282,10 @@ public final class ArchiveTail implements RestoreSource {
             new ArchivePosition(plan.end().segment(), offset, plan.time().toEpochMilli()),
             stored.catalog().generation(),
             stored.catalog().format(),
-            // Use the later position of each group. A batch that contains only the event store's
-            // own bookkeeping has no offset, so a base backup can contain more batches than the
-            // segment has up to the same offset.
+            // For each group, use the segment's position at this offset or the base backup's
+            // position, whichever is later. The backup can be ahead even at the same offset,
+            // because a batch that contains only the event store's own bookkeeping does not advance
+            // the offset.
             ArchiveCut.laterOf(stored.segment().positionsAt(offset), plan.positions()));
     return new ArchivedState(cut, SavedSnapshots.of(machines, plan.base()));
   }

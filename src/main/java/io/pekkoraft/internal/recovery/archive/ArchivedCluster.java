@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
  *
  * <p>The lists of {@link Survey}s, {@link Fence}s and {@link BatchPosition}s have one element for
  * each event group (Raft group of the event store), ordered by group number. Each group commits its
- * writes in numbered batches. No method waits for another node. A returned future fails if a group
- * does not respond in time.
+ * writes in numbered batches. No method blocks while it waits for another node. A returned future
+ * fails if a group does not respond in time.
  */
 interface ArchivedCluster {
   /** Returns the cluster's active format version. */
@@ -30,8 +30,9 @@ interface ArchivedCluster {
   boolean isArchiver();
 
   /**
-   * Requests a report from each of the other nodes that can become the archiver. The result omits
-   * the nodes that do not respond.
+   * Requests a report from each of the other nodes that can become the archiver. An {@link
+   * ArchiveReport} says which archive location a node uses, and how far the node has seen the
+   * archive written. The result omits the nodes that do not respond.
    *
    * @param isUrgent if true, the request also asks the archiver to start its next upload round
    *     immediately
@@ -85,8 +86,9 @@ interface ArchivedCluster {
    */
   record Ends(List<Fence> fences, List<Survey> surveys) {
     /**
-     * Returns the position of each group's last batch. The batch comes from the group's fence, and
-     * the group's ID comes from the survey.
+     * Returns the position of each group's last batch. The batch's number and hash come from the
+     * group's fence. A position also contains the Raft group ID (not the group number), which only
+     * the survey provides.
      */
     List<BatchPosition> positions() {
       return IntStream.range(0, fences.size())

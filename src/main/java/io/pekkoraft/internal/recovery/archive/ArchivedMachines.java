@@ -25,8 +25,9 @@ import java.util.stream.LongStream;
  * (the full backup from which it starts), the restore uses the snapshots in the base backup.
  *
  * <p>The {@link ArchiveCatalog} does not list the sets, because about two thousand are stored per
- * week. The sets are numbered within the folder of their {@link ArchiveGeneration}, and expire with
- * that generation. For a group that has not changed, a set refers to an earlier set of the same
+ * week. Instead, the sets are numbered within the folder of their {@link ArchiveGeneration}. A
+ * generation is a period in which a single node writes the archive, and its objects expire
+ * together. For a group that has not changed, a set refers to an earlier set of the same
  * generation, so a snapshot never expires before the sets that need it.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.
@@ -40,8 +41,8 @@ record ArchivedMachines(Archive archive) {
   static final String SEGMENT = "segment.json";
 
   /**
-   * Returns the number of the newest set in an archive generation whose manifest (the file that
-   * describes a backup) exists, or 0 if there is no such set. The set may be unfinished.
+   * Returns the number of the generation's newest set that has a manifest (the file that describes
+   * a backup), or 0 if there is no such set. The set may be unfinished.
    */
   long lastBegun(ArchiveGeneration generation) {
     return NewestSegment.lastExisting(

@@ -32,6 +32,11 @@ import java.util.stream.LongStream;
  *   stops/ID.revoked   promotion ID was abandoned
  * </pre>
  *
+ * <p>The ".shared" object is needed because two commands may promote the same standby at the same
+ * time. The first command revokes its promotion if it fails, but the second may have succeeded with
+ * that promotion. The setting {@code archive.final-segment = off} makes a node ignore stops and
+ * promotions. An operator uses it to reopen a closed node whose archive is lost.
+ *
  * <p>An operator may open a closed cluster at the same moment as its standby is promoted, and the
  * two operations must not both succeed. Some S3-compatible servers ignore {@code If-None-Match}, so
  * the creation of a single object cannot decide the race. Instead, each side writes its own object
@@ -67,9 +72,9 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * A standby's decision to take over from the former cluster, with the facts on which the decision
-   * was based. A forced takeover can exist even though its promotion is not recorded in the
-   * archive. {@link ArchivedStops#standingOf} later compares these facts with the archive to
-   * determine whether the decision is still valid.
+   * was based. An operator can force a takeover even if the archive cannot be written, so the
+   * promotion may be missing from the archive. {@link ArchivedStops#standingOf} later compares
+   * these facts with the archive to determine whether the decision is still valid.
    *
    * @param promotion the ID of the promotion, even if the promotion could not be written to the
    *     archive
@@ -129,9 +134,9 @@ public record ArchivedStops(Archive archive) {
     var hasWon = isStillTheEnd(end);
     // Revoke the failed promotion unless a second command relies on it. Two commands can promote
     // the same standby concurrently. The second command then finds the first command's promotion,
-    // creates the ".shared" object, and only afterwards checks the final segment. This code uses
-    // the opposite order, and has already found the final segment invalid. So if the ".shared"
-    // object is missing here, the second command will fail its check too.
+    // creates the ".shared" object, and only afterwards checks the final segment. This code has
+    // found the final segment invalid before it looks for the ".shared" object. So if that object
+    // is missing here, the second command's check comes later and will fail too.
     if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }

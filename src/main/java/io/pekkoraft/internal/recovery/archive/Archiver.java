@@ -51,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Make sure that this node has an archive generation to write to. Starting a new generation
- *       requires passing the {@link OwnershipCheck}.
+ *       requires passing the {@link OwnershipCheck}, which verifies that the archive belongs to
+ *       this cluster and that no other cluster is writing to it.
  *   <li>Upload the next segment, which the {@link UploadPlanner} provides.
  *   <li>Read the segment back, and check that it continues the previous segment.
  *   <li>Check that no newer generation has started.
@@ -144,8 +145,8 @@ final class Archiver implements BackgroundJob {
   private Optional<OwnGeneration> ownGeneration = Optional.empty();
 
   /**
-   * True once a round has tried to load the catalog of the last segment that this node saw before
-   * it started.
+   * True once a round has tried to load the catalog of the last segment that this node confirmed
+   * before it started.
    */
   private boolean hasLoadedLastSeen;
 
@@ -417,7 +418,7 @@ final class Archiver implements BackgroundJob {
   /**
    * Returns true if this node can keep writing to its archive generation. That requires that the
    * generation is not ready to end, that the last object which this node wrote still exists, and
-   * that no other node has seen a later segment.
+   * that no other node has confirmed a later segment.
    */
   private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
     if (own.isEnding && own.changes.isEmpty()) {
@@ -560,8 +561,9 @@ final class Archiver implements BackgroundJob {
   /**
    * Confirms a segment. This is step 5 of a round, which the other nodes also perform. The
    * segment's ID is recorded on disk before the segment's batches are deleted from the backlog.
-   * Otherwise, a node that restarts in between and finds the location empty would take it for a new
-   * archive, and would not report that the archived writes are lost.
+   * With the opposite order, a node could crash between the two steps and have no record of the
+   * segment. If the archive were then lost, the node could take the empty location for a new
+   * archive, and would not report the loss.
    */
   private void confirm(ArchiveCatalog catalog) {
     lastSeen.advanceTo(catalog.segmentId());
@@ -613,7 +615,7 @@ final class Archiver implements BackgroundJob {
             + " the same location.");
   }
 
-  // Requests from the background tasks.
+  // Requests from the BackgroundTasks, which take base backups and maintain the archive.
 
   private <T> CompletableFuture<T> request(Supplier<CompletableFuture<T>> action) {
     return CompletableFuture.supplyAsync(action, mailbox).thenCompose(result -> result);
@@ -731,9 +733,11 @@ final class Archiver implements BackgroundJob {
 
   /**
    * Starts a round as soon as possible, for example because a node that is shutting down needs a
-   * last upload. Before a node starts an archive generation, the ownership check may watch for a
-   * while whether another cluster is uploading. Until the next segment is confirmed, the check
-   * skips that wait, unless it has already seen a new segment appear.
+   * last upload.
+   *
+   * <p>This call also shortens the ownership check, which may otherwise wait for a while to see
+   * whether another cluster is uploading. From this call until this node next confirms a segment,
+   * the check skips that wait, unless it has already seen an unknown archiver add a segment.
    */
   void hurry() {
     mailbox.execute(

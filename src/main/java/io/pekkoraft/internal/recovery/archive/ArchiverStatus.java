@@ -6,11 +6,14 @@ import java.util.Optional;
 
 /**
  * An immutable snapshot of what a node's {@link Archiver} has found out about the archive (the
- * continuous backup). A step of the archiver can block on the archive location for minutes, so the
- * archiver publishes this value for threads that must not wait. A segment (an uploaded object with
- * writes) starts with a catalog, the table of contents of the archive. A segment is
- * <em>confirmed</em> when the node has successfully read it, or at least its catalog, from the
- * location.
+ * continuous backup). The {@code Archiver} can block for minutes when it accesses the
+ * <em>location</em>, where the archive is stored. It therefore publishes this value for threads
+ * that must not wait. Every node has an {@code Archiver}, but only one node at a time, the
+ * <em>uploading node</em>, writes to the archive.
+ *
+ * <p>A segment (an uploaded object with writes) starts with a catalog, the table of contents of the
+ * archive. A segment is <em>confirmed</em> when the node has successfully read it, or at least its
+ * catalog, from the location.
  *
  * @param confirmed the catalog of the newest confirmed segment. Empty until this node has read a
  *     catalog, and whenever {@code refusal} is present
@@ -22,12 +25,13 @@ import java.util.Optional;
  *     kept after the generation has ended, so that the {@link OwnershipCheck} can tell that this
  *     cluster, and not a clone of it, wrote the generation
  * @param problem the reason why this node's last attempt to write failed. Empty after a success,
- *     and on a node that is not the archiver (the one node that uploads segments)
+ *     and on all nodes except the uploading node
  * @param refusal the reason why the cluster must not write to the location, for example because the
  *     location belongs to another cluster. It is kept until the next segment is confirmed, even if
- *     another node becomes the archiver in the meantime
- * @param lastDrill the newest result of a restore drill (a test restore). It is kept if the
- *     location is lost, so that the alert for a failed drill stays active
+ *     another node becomes the uploading node in the meantime
+ * @param lastDrill the newest result of a restore drill (a test restore). It is kept even if the
+ *     catalog no longer contains a result, for example because the location was emptied, so that
+ *     the alert for a failed drill stays active
  */
 record ArchiverStatus(
     Optional<ArchiveCatalog> confirmed,

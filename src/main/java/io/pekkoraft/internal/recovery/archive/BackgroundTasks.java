@@ -15,8 +15,10 @@ import java.util.concurrent.CompletableFuture;
  * Each periodic <em>run</em> executes the following tasks in sequence, most urgent first:
  *
  * <ol>
- *   <li>{@link ArchiveScrub#checkReported} checks damage that an operator's command has reported.
- *   <li>{@link MissingObjectCheck} looks for deleted objects.
+ *   <li>{@link ArchiveScrub#checkReported} checks an archived object that a command-line tool has
+ *       reported as damaged.
+ *   <li>{@link MissingObjectCheck} looks for objects that should exist according to the catalog
+ *       (the archive's table of contents), but are missing.
  *   <li>{@link DrillReportTask} copies the results of restore drills (test restores) into the
  *       catalog.
  *   <li>{@link BaseBackupTask} takes a base backup.
@@ -24,9 +26,10 @@ import java.util.concurrent.CompletableFuture;
  *   <li>{@link ArchiveScrub#advance} reads a portion of the archive to find bit rot.
  * </ol>
  *
- * <p>A task determines from the {@link ArchiveCatalog} which work is due, and stores its result in
- * the catalog with {@link Archiver#update}. Another node can therefore continue the work after a
- * failover. The tasks run only on the node that is currently the archiver.
+ * A task determines from the {@link ArchiveCatalog} which work is due, and stores its result in the
+ * catalog with {@link Archiver#update}. Another node can therefore continue the work after a
+ * failover. The tasks run only on the <em>archiver</em>, which is the one node that currently
+ * writes to the archive.
  *
  * <p>If a task fails, the remaining tasks still run, and the run then counts as failed. A task can
  * abort the run without a failure by throwing a {@link CancellationException}, for example when

@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * <p>For example, suppose that base backups were completed at segments 10 and 500. If the archive
  * ends at segment 900, their chains cover segments 10 to 900 and 500 to 900. If segment 300 is then
- * lost, the first chain ends at segment 299, and the times in segments 300 to 499 can no longer be
- * restored.
+ * lost, the first chain ends at segment 299. No chain can then restore the data to a point in time
+ * within segments 300 to 499.
  *
  * @param first the earliest position that can be restored; see {@link BaseBackup#first}
  * @param last the position before the next gap (a place where writes are missing), or the end of

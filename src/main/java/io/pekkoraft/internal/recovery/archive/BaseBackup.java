@@ -6,24 +6,30 @@ import java.util.Optional;
 
 /**
  * The entry in the {@link ArchiveCatalog} for a base backup. A base backup is a full backup from
- * which a restore starts before it applies the later writes from the archive's segments. The entry
- * is added after the backup's files have been uploaded and read back.
+ * which a restore starts before it applies the later writes from the archive's segments. A segment
+ * is a numbered object that holds a few seconds of writes, and starts with the catalog (the
+ * archive's table of contents) as of that segment. The entry is added after the backup's files have
+ * been uploaded and read back.
  *
  * <p>For example, a backup starts after segment 41 and contains writes up to offset 7000. Its
  * upload finishes after segment 160, so segment 161 is the first segment whose catalog lists the
  * backup. Then {@code startSegment} is 42, and {@code first} is the end of segment 161.
  *
- * @param generation the {@link ArchiveGeneration} in whose folder the backup is stored
+ * @param generation the {@link ArchiveGeneration} (a period in which one node writes the archive)
+ *     in whose folder the backup is stored
  * @param attempt the number of the backup within that folder
  * @param startSegment the number of the first segment that may contain writes which are not in the
  *     backup
- * @param bytesBefore the value of {@link ArchiveCatalog#bytes} before {@code startSegment}
+ * @param bytesBefore the total compressed size of all segments before {@code startSegment}; see
+ *     {@link ArchiveCatalog#bytes}
  * @param offset an upper bound for the offsets of the writes in the backup. An offset is a position
  *     in the order of all writes to the event store
- * @param first the earliest position whose time can be restored from this backup. Empty until a
- *     segment whose catalog lists the backup has reached {@code offset}
- * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} at {@code first}, from
- *     which the backup's age is measured
+ * @param first the earliest point in the archive that a restore to a given time can reach from this
+ *     backup. It is the end of the first segment that lists the backup in its catalog and ends at
+ *     or after {@code offset}. Empty until there is such a segment
+ * @param elapsedMillis the reading of the archive's clock at {@code first}, from which the backup's
+ *     age is measured. That clock advances only while a node is running; see {@link
+ *     ArchiveCatalog#elapsedMillis}
  * @param time the time at which the backup was completed, according to a clock that may have been
  *     wrong
  * @param drill the result of the last restore drill (test restore) that used this backup

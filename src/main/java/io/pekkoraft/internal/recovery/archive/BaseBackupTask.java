@@ -35,9 +35,11 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   /**
    * The divisor that determines whether the current {@link ArchiveGeneration} is young enough to
    * hold a new base backup. An archive generation is a folder with the segments and base backups of
-   * one period, and expires as a whole. If the generation is older than {@link
-   * ArchiveSettings#minBaseInterval} divided by this number, which is one hour by default, a new
-   * generation is started first.
+   * one period, and expires as a whole.
+   *
+   * <p>The age limit is {@link ArchiveSettings#minBaseInterval}, the minimum time between two
+   * scheduled base backups, divided by this number. By default, that is one day divided by 24, or
+   * one hour. If the generation is older, a new generation is started first.
    */
   private static final int YOUNG_GENERATION = 24;
 
@@ -95,8 +97,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
     }
     // Start a new archive generation unless the current generation is young. Expiry deletes only
     // whole generations, so a base backup should be near the start of a generation. Also start one
-    // if a backup was requested during the current generation, because only a backup in a later
-    // generation satisfies that request.
+    // if a backup was requested during the current generation. The catalog records only the
+    // generation of a request, so only a backup in a later generation is known to have started
+    // after the request.
     var first = archive.catalogIfIntact(catalog.generation().segment(1));
     var age = first.map(it -> catalog.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
     var needsGeneration =
@@ -152,9 +155,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   /**
    * Returns true if a new base backup is due. No backup is due if the newest usable base backup is
-   * newer than the last gap, the last lost object and the last request for a backup, and if the
-   * rules for size and age in the class comment do not call for a new backup. The loss of any
-   * object counts, because a storage location that has lost one object may have lost more.
+   * newer than the last gap, the last damaged object and the last request for a backup, and if the
+   * rules for size and age in the class comment do not call for a new backup. Damage to any object
+   * counts, because a storage location that has lost one object may have lost more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =

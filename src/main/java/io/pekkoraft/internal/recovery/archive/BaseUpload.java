@@ -18,13 +18,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * A background job that takes one base backup (a full backup in the archive) and adds it to the
- * {@link ArchiveCatalog}. The job opens a <em>consistent cut</em>, which is the data of all groups
- * as of a single instant. It then uploads the cut's files, one chunk per step, and reads them back
- * to verify them.
+ * A background job that takes one base backup and adds it to the {@link ArchiveCatalog}. The
+ * archive is the cluster's continuous backup. It consists of <em>base backups</em>, which are full
+ * backups, and of numbered <em>segments</em>, each of which holds the writes of a few seconds. An
+ * {@linkplain ArchiveGeneration archive generation} is a period in which a single node writes to
+ * the archive, and has its own folder.
  *
- * <p>A step throws if the backup fails, or if this node is no longer writing the backup's {@link
- * ArchiveGeneration}. In that case, {@link #close} deletes the files of the incomplete backup.
+ * <p>The job opens a <em>consistent cut</em>, which is the data of all groups as of a single
+ * instant. It then uploads the cut's files, one chunk per step, and reads them back to verify them.
+ *
+ * <p>A step throws if the backup fails, or if this node is no longer writing the archive generation
+ * in which the backup began. In that case, {@link #close} deletes the files of the incomplete
+ * backup.
  */
 final class BaseUpload implements BackgroundJob {
   private enum State {
@@ -75,9 +80,9 @@ final class BaseUpload implements BackgroundJob {
   /**
    * Creates the job, and starts opening the consistent cut.
    *
-   * @param before the catalog of a segment (an uploaded object with writes) that the {@link
-   *     Archiver} has already uploaded and verified, so that the backup is certain to contain all
-   *     writes up to that segment
+   * @param before the archive's catalog as of a segment that the {@link Archiver} has already
+   *     uploaded and verified. The cut is opened later, so the backup is certain to contain all
+   *     writes up to the end of that segment
    * @param nextAttempt a function that returns the number of a new folder in the archive generation
    *     of {@code before}
    */

@@ -38,8 +38,14 @@ interface ClosingNodes {
       Optional<String> node, List<PeerId> peers, Progress progress, Optional<String> refusal) {}
 
   /**
-   * The result of {@link ClosingNodes#archiveAll}: the components of a {@link FinalSegment} that
-   * the archiver (the node that uploads to the archive) provides.
+   * The result of {@link ClosingNodes#archiveAll}. It tells where the archive ends after the
+   * upload.
+   *
+   * @param segment the number of the archive's last segment (an uploaded object with a range of
+   *     writes)
+   * @param object the name of that segment's object in the archive
+   * @param machines the archive folder with the latest snapshots of the Raft groups that run the
+   *     application's state machines, or empty if there is no such group
    */
   record Archived(long segment, String object, Optional<String> machines) {}
 
@@ -73,7 +79,8 @@ interface ClosingNodes {
   /**
    * Archives all writes, and the effects of all state machine commands, that were committed before
    * the call. The result is empty if none of the given nodes is the archiver (the node that uploads
-   * to the archive), or if the archiver has not yet learned of a newly created machine group.
+   * to the archive). It is also empty if the archiver has not yet learned of a newly created
+   * machine group, because the upload would omit that group.
    */
   CompletableFuture<Optional<Archived>> archiveAll(List<Report> nodes);
 

@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Verifies base backups (full backups) and segments (the subsequent writes) in the archive (the
  * continuous backup) on behalf of the {@link BackgroundTasks}, and records in the {@link
- * ArchiveCatalog} if an object is missing or corrupt. The times that depend on that object are then
- * no longer reported as restorable, the status shows a warning, and the {@link BaseBackupTask}
- * takes a new base backup. Nothing is deleted.
+ * ArchiveCatalog} if an object is missing or corrupt. A point in time whose restore needs that
+ * object is then no longer reported as restorable. In addition, the status shows a warning, and the
+ * {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
  *
  * <p>A single failed read is not proof of damage, because all objects appear to be missing while
  * the archive's file system is not mounted. Damage is therefore recorded only if a read fails, the
@@ -162,9 +162,9 @@ final class DamageCheck {
   }
 
   /**
-   * Returns the end position of the segment before {@code segment}. If that segment is also lost,
-   * the result contains only its number. The number is sufficient in that case, because no restore
-   * can reach this position.
+   * Returns the end position of the segment before {@code segment}. If that earlier segment is also
+   * lost, the result has its segment number, but 0 as the offset and the time. These two values are
+   * not needed, because no restore can reach the end of a lost segment.
    */
   private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)

@@ -24,8 +24,8 @@ final class DrillReportTask implements BackgroundTasks.Task {
 
   /**
    * The {@link ArchiveGeneration} (a period in which one node writes the archive) for which {@link
-   * #copied} is valid. The number must be determined again in a new generation, because the archive
-   * location may have been emptied in between.
+   * #copied} is valid. In a new generation, {@code copied} must be determined again, because the
+   * archive location may have been emptied in between.
    */
   private Optional<ArchiveGeneration> generation = Optional.empty();
 

@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * find that declaration and would lose those writes. Each node therefore records its {@link State}
  * on its disk in a {@link Mark}. Only the {@link Event}s in the table {@link #TRANSITIONS} change
  * the state, and a restart is not such an event. An open node accepts writes even if the archive is
- * unreachable. It only checks every 30 seconds whether a standby has been promoted by force, that
- * is, without a final segment.
+ * unreachable. Every 30 seconds, it checks in the background whether a standby has been promoted by
+ * force, that is, without a final segment.
  *
  * <p>Two rules make this safe, regardless of the order in which other nodes and commands write to
  * the archive:
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>{@link #closeFor} returns only when the gate is closed and the mark is durable. A final
  *       segment is declared only after that call has returned on nodes that hold a majority of the
- *       peers of each group that the gate protects.
+ *       peers of each Raft group of the event store and of {@code ClusterRaft}.
  *   <li>A stop and a promotion each keep the node closed independently, until the archive contains
  *       an object that ends the stop or revokes the promotion. A missing object never opens the
  *       node, because every object is missing from an unmounted location. {@link
@@ -256,7 +256,8 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Closes this node for writes as part of a stop, and returns when that state is durable.
+   * Closes this node for writes as part of a stop, and returns when that state is durable. Stops
+   * are numbered consecutively, and a newer stop replaces an older stop in the mark.
    *
    * @throws IllegalStateException if the node cannot take part in this stop, because {@code
    *     archive.final-segment} is off or because the node is already closed by a different stop

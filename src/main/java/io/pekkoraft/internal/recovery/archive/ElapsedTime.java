@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
  * backups would then be deleted too early.
  *
  * <p>A wall clock can jump, and so can the monotonic clock of a virtual machine. This class
- * therefore reads the monotonic clock in each upload round of the {@link Archiver}, and counts at
- * most {@code archive.interval} plus 2 minutes between two readings. With the default interval of 5
- * seconds, a jump of one year counts as 125 seconds.
+ * therefore reads the monotonic clock in each upload round of the {@link Archiver}. Between two
+ * readings, it counts at most {@code archive.interval} plus an allowance of 2 minutes for the round
+ * itself. With the default interval of 5 seconds, a jump of one year counts as 125 seconds.
  *
  * <p>This class is not thread-safe.
  */

@@ -67,10 +67,11 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
 
   /**
    * Returns the batches that follow {@code position}. If the position is beyond the last batch, the
-   * result contains no batches.
+   * result is present, but contains no batches.
    *
-   * @return empty if the position belongs to another group, if batches are missing between the
-   *     position and {@code start}, or if the running hash at the position differs
+   * @return an empty {@code Optional} if the position belongs to another group, if batches are
+   *     missing between the position and {@code start}, or if the running hash at the position
+   *     differs
    */
   Optional<GroupBatches> after(BatchPosition position) {
     var known = position.batch() - start.batch();

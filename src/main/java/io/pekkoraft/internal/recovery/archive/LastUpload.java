@@ -44,9 +44,10 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Returns a future that completes with true when the archive contains the writes, or with false
-   * if the cluster must not write to the archive location (see {@link Archiver#isRefused}). The
-   * caller can stop the job by completing the future.
+   * Returns a future that completes with true when the archive contains the writes. It completes
+   * with false if the cluster must not write to the archive location, for example because the
+   * location belongs to another cluster (see {@link Archiver#isRefused}). The caller can stop the
+   * job by completing the future.
    */
   CompletableFuture<Boolean> result() {
     return result;
@@ -75,10 +76,12 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Returns true if a restore to the end of the given catalog (the archive's table of contents)
-   * would contain all writes in {@link #applied}. Batches that contain only the event store's own
-   * bookkeeping need not be archived. An upload round can itself cause such a batch, so waiting for
-   * all of them might never end.
+   * Returns true if the archive, as the given catalog describes it, contains all writes in {@link
+   * #applied} and can restore them. Each segment (an uploaded object with writes) starts with its
+   * own catalog, which is the archive's table of contents up to that segment.
+   *
+   * <p>Batches that contain only the event store's own bookkeeping need not be archived. An upload
+   * round can itself cause such a batch, so a wait for these batches might never end.
    */
   private boolean hasAllWrites(Optional<ArchiveCatalog> end) {
     return end.filter(catalog -> catalog.currentChain().isPresent())

@@ -32,7 +32,11 @@ import java.util.function.IntConsumer;
 final class MachineSetUploader {
   private final Archive archive;
 
-  /** The archive generation to which {@link #number} refers. Empty before the first upload. */
+  /**
+   * The archive generation (a period in which one node writes the archive) to which {@link #number}
+   * refers. Empty before the first upload. The count is initialized from the archive only at the
+   * first upload in each generation.
+   */
   private Optional<ArchiveGeneration> countedIn = Optional.empty();
 
   /** The number of the last set whose upload has started. */
@@ -51,7 +55,10 @@ final class MachineSetUploader {
   /**
    * Uploads a set, reads it back to verify its checksums, and returns its folder.
    *
-   * @param latest the archive's newest catalog, obtained after the snapshots were taken
+   * @param latest the archive's newest catalog, which lists its segments (the uploads of the event
+   *     store's writes). The set records the number of the newest segment, so that a restore can
+   *     order the set relative to the segments. The catalog must be obtained after the snapshots
+   *     were taken, so that the set does not appear older than it is
    * @param files the files of the set; see {@link
    *     io.pekkoraft.internal.recovery.backup.MachineCopies#files}
    */

@@ -34,8 +34,11 @@ import java.util.function.Predicate;
  * <p>The job uploads a set when a machine group has changed, at most once per {@code
  * archive.machine-interval}. It does not wait for that interval when a new {@link
  * ArchiveGeneration} starts, when a group is created or deleted, or when {@link #storeNow} is
- * called. A failed upload is retried in the next run of the job. Runs are reported as failed for as
- * long as the newest set is missing a group's snapshot.
+ * called. A failed upload is retried in the next run of the job.
+ *
+ * <p>If a snapshot cannot be fetched from a group, for example because the group has no leader, the
+ * set is uploaded without it. That group's snapshot is then <em>missing</em>. Runs are reported as
+ * failed for as long as a snapshot is missing from the newest set.
  *
  * <p>A set contains snapshots only of the groups that have changed since their last upload. For
  * every other group, it refers to the earlier set that contains the snapshot. Otherwise, a small
@@ -44,10 +47,11 @@ import java.util.function.Predicate;
  *
  * <p>Many later sets may thus depend on one old snapshot file. The job therefore verifies the
  * snapshots of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads
- * a group's snapshot again if the file is corrupt or missing.
+ * a group's snapshot again if the file is corrupt or no longer exists.
  *
- * <p>A snapshot also records the remaining delay of each pending timer of the state machine. Only
- * the verifying runs count a shorter remaining delay as a change of the group. After a restore, a
+ * <p>A snapshot also records the remaining delay of each pending timer of the state machine. That
+ * delay shrinks even in an idle group, which would cause an upload in every interval. A shorter
+ * delay therefore counts as a change only in the runs that verify the snapshots. After a restore, a
  * timer waits for the recorded delay, so it fires late by the age of the snapshot.
  */
 final class MachineSnapshotTask implements BackgroundJob {
@@ -202,9 +206,9 @@ final class MachineSnapshotTask implements BackgroundJob {
   }
 
   /**
-   * Uploads a new set if a group has changed, or if the verification finds a corrupt or missing
-   * file. Otherwise, the result is {@code before}. This method runs outside the job's steps, on
-   * another thread, and must not modify the job's fields.
+   * Uploads a new set if a group has changed, or if the verification finds that a file is corrupt
+   * or no longer exists. Otherwise, the result is {@code before}. This method runs outside the
+   * job's steps, on another thread, and must not modify the job's fields.
    */
   private CompletableFuture<StoredSet> storeIfChanged(
       ArchiveGeneration own,

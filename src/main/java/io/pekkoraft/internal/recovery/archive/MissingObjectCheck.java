@@ -13,8 +13,9 @@ import java.util.function.LongSupplier;
 /**
  * A background task that checks every 10 minutes whether the base backups (full backups) and
  * segments (the subsequent writes) that the {@link ArchiveCatalog} refers to still exist in the
- * backup archive. Without this check, the status would show times that cannot be restored, for
- * example after a lifecycle rule of the S3 bucket has deleted an object.
+ * backup archive. An object can disappear, for example because a lifecycle rule of the S3 bucket
+ * deletes it. Without this check, the status would still report the times that depend on this
+ * object as restorable.
  *
  * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
  * weekly. This check therefore looks at names and sizes, and passes only suspicious segments to the

@@ -19,17 +19,18 @@ import java.util.stream.Stream;
  * The result of searching the backup archive for its newest segment. A segment is one uploaded
  * object with a range of writes. It starts with an {@link ArchiveCatalog}, and the catalog of the
  * newest segment describes the whole archive. Segments are numbered within an {@link
- * ArchiveGeneration} (a period in which one node writes the archive), and each archive generation
- * has a numbered marker object.
+ * ArchiveGeneration} (a period in which one node writes the archive). Each archive generation has a
+ * numbered marker object, and a folder for its segments.
  *
  * <p>Taking the last name in a listing is not reliable, because some servers truncate listings or
  * list deleted objects. The search therefore uses a listing only as a hint, and probes for numbered
  * objects by name: first for the markers, and then for the segments of the newest archive
  * generation. It doubles its step size until an object is missing, and then continues with a binary
- * search. Searching one day's 17,280 segments takes about 40 requests.
+ * search. One upload every 5 seconds (the default) makes 17,280 segments a day, and searching them
+ * takes about 40 requests.
  *
  * @param lastGeneration the number of the highest archive generation that has started; 0 if the
- *     location contains no archive
+ *     archive's location (a directory or bucket) contains no archive
  * @param catalog the catalog of the newest segment that can be read completely. The node that
  *     uploaded the segment may not have confirmed it, that is, verified it and reported it as
  *     restorable
@@ -67,10 +68,13 @@ record NewestSegment(
     if (listedIn(archive, last + 1).isEmpty()) {
       return marked;
     }
-    // The generation after the last marker has a folder, which has two possible causes. The marker
-    // may have been lost, so search that folder too. Or the location was emptied, and a delayed
-    // upload that belongs to the deleted archive has created the folder afterward. For that case,
-    // keep the first result if it is newer in the order of SegmentId.
+    // The generation after the last marker has a folder. Its marker may have been lost, so search
+    // that folder too. But the folder may also be a leftover: an earlier archive at this location
+    // was deleted, and one of its uploads arrived only afterward. A higher generation number
+    // therefore does not prove that a segment is newer. Compare the SegmentIds instead, whose order
+    // ignores the generation. It depends on how often an operator has claimed the archive for the
+    // cluster (as is necessary after such a deletion), and then on the segment's number within the
+    // whole archive.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }

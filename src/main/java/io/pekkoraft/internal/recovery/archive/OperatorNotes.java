@@ -8,13 +8,18 @@ import java.util.Optional;
  * Writes and reads <em>notes</em>: small objects in the backup archive which record that an
  * operator has run a certain command. These commands leave no trace in the archive's segments (the
  * numbered objects that contain the writes). A standby is a copy of the data that follows the
- * archive, until a <em>promotion</em> turns it into a new cluster. A standby reads only the
- * archive, so without the notes it would never learn of the commands.
+ * archive. It reads only the archive, so without the notes it would never learn of the commands.
  *
- * <pre>
- *   erasures/N    {@code ctl erase} has removed all deleted data from the files of the nodes
- *   reopenings/N  {@code ctl open --force} has abandoned all earlier promotions of a standby
- * </pre>
+ * <p>A <em>promotion</em> turns a standby into a new cluster, and makes the former cluster stop
+ * accepting writes. There are two kinds of notes:
+ *
+ * <ul>
+ *   <li>{@code erasures/N}: {@code ctl erase} has removed all deleted data from the files of the
+ *       nodes.
+ *   <li>{@code reopenings/N}: {@code ctl open --force} has allowed the former cluster to accept
+ *       writes again, even if a standby was promoted. All earlier promotions are invalid from then
+ *       on.
+ * </ul>
  *
  * The notes of each kind are numbered from 1, and only the newest note is read. A note does not
  * name any entity. The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}
@@ -59,8 +64,8 @@ public final class OperatorNotes {
   /**
    * Records that {@code ctl erase} has just run, and then throws if a standby has already been
    * promoted, because that standby may still have the erased data. The method writes two notes, so
-   * that one remains if the other is lost. A reader could not detect the loss of a single newest
-   * note, because the remaining numbers would still be consecutive.
+   * that one remains if the other is lost. With only one note, its loss would go unnoticed, because
+   * a missing last note leaves no gap in the numbers.
    *
    * <p>A promotion first writes its own object to the archive, and then reads the notes. This
    * method uses the opposite order: it writes the notes, and then looks for a promotion. As a
@@ -84,7 +89,8 @@ public final class OperatorNotes {
    * Writes a first note if the archive has no note of this kind yet. The node that writes the
    * archive calls this method for erasures. An earlier {@code ctl erase} may have left no note, for
    * example in version 0.3.0, so readers who find no note must assume that data may have been
-   * erased at any time. The first note limits that assumption to the time up to now.
+   * erased at any time. Once a note exists, they know that no erasure has happened after the newest
+   * note.
    */
   void addIfNone() {
     if (count() == 0) {

@@ -65,10 +65,10 @@ public final class OrderlyStop {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
 
   /**
-   * How long a node that shuts down waits for its cluster singletons, which may still write, to
-   * stop. After this time, the node takes part in the last upload anyway. The limit is needed
-   * because a Pekko singleton may wait for the removal of another member, while that member waits
-   * for this node in its own {@link ShutdownUpload}.
+   * How long a node that shuts down waits for its cluster singletons to stop. It waits because the
+   * singletons may still write. After this time, the node takes part in the last upload anyway. The
+   * limit is needed because a Pekko singleton may wait for the removal of another member, while
+   * that member waits for this node in its own {@link ShutdownUpload}.
    */
   private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(2);
 
@@ -77,8 +77,8 @@ public final class OrderlyStop {
 
   /**
    * How long to wait for the archiver (the node that writes the archive) to upload all remaining
-   * data. The timeout is long because the snapshots of the machine groups (the groups of {@code
-   * ClusterRaft}) may be large.
+   * data. That data includes snapshots of the machine groups, which are the Raft groups that run
+   * the application's own state machines. The timeout is long because these snapshots may be large.
    */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(10);
 
@@ -109,8 +109,9 @@ public final class OrderlyStop {
    *
    * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
    *     with writes) from the configured archive location; see {@link DurableWriteGate#check}
-   * @param archiveAll uploads all acknowledged writes and commands; see {@link
-   *     ArchiveNode#archiveAll}
+   * @param archiveAll uploads the acknowledged writes to the event store (the replicated journal),
+   *     and the effects of the acknowledged commands to the application's state machines; see
+   *     {@link ArchiveNode#archiveAll}
    * @param threads the executor for work that accesses the archive, which may block
    */
   OrderlyStop(
@@ -194,8 +195,9 @@ public final class OrderlyStop {
   }
 
   /**
-   * Throws if the archive records a promotion or a final segment. The caller has found no sign that
-   * the archive belongs to this cluster.
+   * Throws if the archive records a promotion or a final segment. This method is called only if
+   * nothing indicates that the archive belongs to this cluster, so such a record is taken to be
+   * that of another cluster.
    *
    * <p>A promoted or restored cluster may have been started with the archive location of the former
    * cluster by mistake. Running {@code ctl open} on the new cluster would then reopen the former
@@ -394,6 +396,7 @@ public final class OrderlyStop {
 
     private CompletionStage<ArchiveReply> uploadIfArchiver() {
       var notHere = CompletableFuture.completedStage(ArchiveReply.NOT_HERE);
+      // The archiver is the node that leads the first Raft group of the event store.
       if (!writers.of(0).isLeading()) {
         return notHere;
       }

@@ -150,10 +150,11 @@ final class OwnershipCheck {
             .map(SegmentId::object)
             .filter(archive::hasIntactSegment)
             .map(archive::catalog);
-    // Also consider the segment that the nodes have seen, because the search can miss it. The
-    // search finds the folder of an archive generation through the ID in the generation's marker
-    // object. On a server that ignores If-None-Match, a delayed upload from another node can
-    // overwrite that marker with a different ID, which hides the folder from the search.
+    // Also consider the segment that the nodes have seen, because the search can miss it. A node
+    // starts an archive generation by creating a marker object, and the search finds the
+    // generation's folder through the ID in that marker. On a server that ignores If-None-Match, a
+    // delayed upload from another node can overwrite the marker with a different ID, which hides
+    // the folder from the search.
     var found =
         Stream.concat(end.catalog().stream(), lastSeenCatalog.stream())
             .max(Comparator.comparing(ArchiveCatalog::segmentId));
@@ -228,9 +229,11 @@ final class OwnershipCheck {
       throw archive.refused(objection.get());
     }
     // The operator has overridden the check. If a clone has written to the archive, continue from
-    // the last segment that this cluster has seen, which drops the clone's writes. If that segment
-    // is gone, keep the archive's current contents, because they may be the only remaining backup
-    // of earlier times. In that case, record a gap, which is a place that no restore can cross.
+    // the last segment that this cluster has seen, so that the next catalog leaves out the clone's
+    // writes. If that segment is gone, keep the archive's current contents, because they may be the
+    // only remaining backup of earlier times. In that case, record a gap, which is a place that no
+    // restore can cross. Always increase the count of overrides. Segment ids are ordered by that
+    // count first, so the next segment counts as the newest even if its number is lower.
     var own =
         foreignHistory.isEmpty()
             ? found
@@ -280,9 +283,11 @@ final class OwnershipCheck {
     if (failure instanceof SegmentBuilder.Diverged) {
       return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
     } else if (failure instanceof SegmentBuilder.MissingBatch) {
-      // Replicas keep copies of their batches of writes only until the batches are archived, and
-      // only up to a size limit. The batches that follow the end of the archive are gone, so the
-      // hashes cannot be compared. Fall back on the nodes' records.
+      // A group that has committed more batches since the end of the archive has a newer hash than
+      // the archive. To compare the two, the check extends the archive's hash with the batches that
+      // follow. No responding replica has the next batch any more: a replica drops a batch once it
+      // counts as archived, or when its retained batches exceed a size limit. Fall back on the
+      // nodes' records.
       return CompletableFuture.completedFuture(checkKnown(found, reports));
     }
     return CompletableFuture.failedFuture(failure);
@@ -317,7 +322,8 @@ final class OwnershipCheck {
    * Returns true if the nodes' reports indicate that this cluster wrote the segment {@code end}:
    * either a running node started the segment's archive generation, or a node has seen a segment of
    * that generation that is at most {@link #MAX_UNSEEN_SEGMENTS} before {@code end}. Having seen
-   * just any segment of the generation is not enough, because that is also true of an old clone.
+   * just any segment of the generation is not enough, because a clone whose disks were copied
+   * earlier in that generation has seen one too.
    */
   private static boolean isKnown(SegmentId end, List<ArchiveReport> reports) {
     return reports.stream()

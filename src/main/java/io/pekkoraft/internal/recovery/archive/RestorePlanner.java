@@ -28,14 +28,16 @@ import java.util.stream.Stream;
  * needs only the archive, not a running cluster.
  *
  * <p>A segment is a numbered object with a range of writes. Each segment starts with an {@link
- * ArchiveCatalog}, the archive's table of contents as of that segment. Old objects <em>expire</em>,
- * which means that {@link ArchiveExpiry} deletes them after the retention period.
+ * ArchiveCatalog}, the archive's table of contents as of that segment. A {@link BackupChain} is a
+ * base backup with the unbroken sequence of segments after it. A {@link TrustedTimeRange} is a
+ * period in which the cluster's clocks did not jump, so that the timestamps of its writes are
+ * reliable. Old objects <em>expire</em>, which means that {@link ArchiveExpiry} deletes them after
+ * the retention period.
  *
- * <p>For example, to restore to 14:05:00, the planner finds the {@link TrustedTimeRange} that
- * contains this time, and the newest {@link BackupChain} that covers it. A binary search over one
- * week's 120,000 segments reads 17 catalogs to find the segment for 14:04:59 (one second earlier,
- * to allow for clock skew). From there, the planner scans the writes for the last write whose
- * timestamp is at most 14:05:00.
+ * <p>For example, to restore to 14:05:00, the planner finds the trusted range that contains this
+ * time, and the newest chain that covers the time. A binary search over one week's 120,000 segments
+ * reads 17 catalogs to find the segment for 14:04:59 (one second earlier, to allow for clock skew).
+ * From there, the planner scans the writes for the last write whose timestamp is at most 14:05:00.
  *
  * <p>A planner keeps using the catalog that was the newest when the planner was created. The
  * methods block, and throw a {@link BackupException} on failure.
@@ -167,8 +169,9 @@ public final class RestorePlanner {
    *
    * <p>The command first waits until the deletions are archived. It then writes a note to the
    * archive (see {@link OperatorNotes}) with the number of the newest segment. The erased data was
-   * therefore deleted in that segment or earlier, and does not exist at a time in any later
-   * segment. If the note is missing or corrupt, this method assumes that data was erased.
+   * therefore deleted in that segment or earlier. If {@code time} falls into a later segment, the
+   * data no longer existed at that time, and the result is false. If the note is missing or
+   * corrupt, the result is true.
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();
@@ -192,8 +195,9 @@ public final class RestorePlanner {
                     withLastGood(
                         archive.damaged("no complete base backup leads to its newest writes"),
                         end.segment()));
-    // The end position has the last time at which the clock was trusted (see TrustedTimes). If the
-    // clock has jumped since, the restore still includes all writes, but reports that earlier time.
+    // The time in the end position is the latest time with reliable timestamps (see TrustedTimes).
+    // If the cluster's clocks have jumped since, the restore still includes all writes, but reports
+    // that earlier time.
     return new RollForward(this, chain.base(), end);
   }
 
@@ -283,9 +287,9 @@ public final class RestorePlanner {
         }
       }
       // Continue with the next segment. A write receives its timestamp before it commits, so a slow
-      // write with a timestamp before the target time may be stored there. If this segment already
-      // reaches the target time, however, stop at a missing or corrupt next segment instead of
-      // failing the restore.
+      // write with a timestamp before the target time may be stored there. If the current segment
+      // ends at or after the target time, a missing or corrupt next segment only ends the search,
+      // and does not fail the restore.
       var next = end.segment() + 1;
       if (next > to
           || end.millis() > millis + TrustedTimes.MAX_COMMIT_MILLIS
@@ -406,7 +410,8 @@ public final class RestorePlanner {
    * reports the damage to the listener, and the result names the last time that can be restored
    * without the object.
    *
-   * @param generation the archive generation that contains the object
+   * @param generation the archive generation that contains the object. A generation is a folder
+   *     with the objects that one node wrote in one period, and expires as a whole
    * @param lastGood the last segment that can be restored without the object
    */
   private BackupException explained(

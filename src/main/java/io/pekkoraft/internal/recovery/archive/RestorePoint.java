@@ -16,8 +16,9 @@ public sealed interface RestorePoint {
   record AtOffset(long offset) implements RestorePoint {}
 
   /**
-   * Returns the point that includes all archived writes, even if the timestamps of the newest
-   * writes are not trusted because a clock may have been wrong.
+   * Returns the point that includes all archived writes. Unlike a point in time, it does not rely
+   * on timestamps, so it includes the newest writes even if a clock was wrong when they were
+   * written.
    */
   static RestorePoint newest() {
     return new Newest();

@@ -79,8 +79,9 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   long clusterId();
 
   /**
-   * Returns the position at the end of the newest segment. That position cannot be restored if a
-   * segment after the newest base backup is lost.
+   * Returns the position at the end of the newest segment. This does not guarantee that the
+   * position can be restored, because a segment between the newest base backup and that position
+   * may be lost.
    */
   ArchiveCut end();
 

@@ -15,19 +15,21 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Reads the data for a restore from the backup archive: first a base backup (a full backup), and
- * then the segments with the later writes, one after the other, up to a given position. The writes
- * belong to event groups, the Raft groups that store the event store's entities. The {@link
- * RestorePlanner} creates the instances. Archive verification, the restore drill (a test restore)
- * and the {@link ArchiveScrub} (the background verification of the archive) read with this class. A
- * restore into data directories takes only its plan from this class, and applies the same checks in
- * {@link ArchiveTail}.
+ * Describes and reads the data for a restore from the backup archive: first a base backup (a full
+ * backup), and then the segments with the later writes, one after the other, up to a given
+ * position. The writes belong to event groups, the Raft groups that store the event store's
+ * entities. The {@link RestorePlanner} creates the instances.
  *
  * <p>A segment with the right name and checksum could still come from a clone of the cluster. Each
  * segment must therefore continue the running hash that each event group keeps over its numbered
  * batches of writes. For example, the base backup ends with batch 910, and the first segment
  * contains batches 901 to 930. The hash after the segment's batch 910 must equal the hash in the
  * backup, and only batches 911 to 930 are applied.
+ *
+ * <p>Archive verification, the restore drill (a test restore) and the {@link ArchiveScrub} (the
+ * background verification of the archive) read the segments with this class. A restore into data
+ * directories uses this class only to learn what to restore, such as the base backup and the end
+ * position. It reads the segments with {@link ArchiveTail}, which also checks the running hashes.
  *
  * <p>An instance can be used only once, and is not thread-safe.
  */
@@ -40,7 +42,8 @@ public final class RollForward {
   /**
    * The position at which the restore ends. The position has an offset, which is a place in the
    * order of all writes to the event store. An atomic write of several events has one offset per
-   * event, and is restored completely if the position falls within it.
+   * event. If the position falls within such a write, the restore continues to the end of that
+   * write.
    */
   private final ArchivePosition end;
 
@@ -119,10 +122,10 @@ public final class RollForward {
   }
 
   /**
-   * Returns the newest archived snapshots of the machine groups (the Raft groups that run the
-   * application's own state machines) that are not later than the end of the restore. A restore to
-   * the very end of the archive uses the newest snapshots, even if they are slightly newer than the
-   * last segment.
+   * Returns the archived snapshots from which the machine groups (the Raft groups that run the
+   * application's own state machines) are restored. These are the newest snapshots that are not
+   * later than the end of the restore. As an exception, a restore to the very end of the archive
+   * also accepts snapshots that are slightly newer than the last segment.
    */
   public SavedMachines machines() {
     try {

@@ -239,9 +239,9 @@ final class RunningCluster implements ArchivedCluster {
    * whole log.
    *
    * <p>If this is true for a majority of a group, the most advanced of these peers has applied
-   * every committed batch, because every majority includes a peer whose log contains that batch.
-   * Asking only the leader would not be enough: a new leader may not have applied the last batch
-   * yet, and a deposed leader does not have the latest batches.
+   * every committed batch, because each committed batch is in the log of at least one peer of any
+   * majority. Asking only the leader would not be enough: a new leader may not have applied the
+   * last batch yet, and a deposed leader does not have the latest batches.
    */
   static boolean hasAppliedItsLog(RaftStatus peer) {
     return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
@@ -330,9 +330,12 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns true if this node's backlog shows that the batches between the end of the catalog
-   * {@code from} (the archive's table of contents) and the positions {@code to} contain no writes,
-   * but only the event store's own bookkeeping. This method blocks.
+   * Returns true if this node's backlog shows that the batches in the given range contain no
+   * writes, but only the event store's own bookkeeping. This method blocks.
+   *
+   * @param from the archive's table of contents. The range starts after the last batch that it
+   *     lists for each group
+   * @param to the last batch of the range, for each group
    */
   boolean hasNoWrites(ArchiveCatalog from, List<BatchPosition> to) {
     return to.stream()

@@ -108,10 +108,10 @@ public final class ScratchRestore {
   }
 
   /**
-   * Runs the restore drill on an archive: restores the newest state of each event group, reads all
-   * of its records, and stores the result in the archive as a {@link DrillReport}. Verifying
-   * checksums alone would not show that RocksDB can open the files, or that an entity still has all
-   * of its events.
+   * Runs the restore drill on an archive: restores the newest state of each event group, and reads
+   * all of its records. Verifying checksums alone would not show that RocksDB can open the files,
+   * or that an entity still has all of its events. A {@link DrillReport}, which says whether the
+   * drill has passed, is then stored in the archive.
    *
    * <p>A stored failure makes the cluster distrust the tested base backup (a full backup): the
    * cluster takes a new one, and {@link ArchiveExpiry} does not accept the tested backup as a

@@ -192,7 +192,9 @@ final class SegmentBuilder {
     private final ArchivedCluster.Survey survey;
     private final GroupBatches fetched;
 
-    /** The position after the last fetched batch. */
+    /**
+     * The position of the last fetched batch, or of the last archived batch before the first fetch.
+     */
     private BatchPosition end;
 
     /** The highest offset in the fetched batches, or {@code from} if that is higher. */
@@ -213,9 +215,11 @@ final class SegmentBuilder {
 
     /**
      * Makes the cursor fetch up to the group's last committed batch, which {@code fence}
-     * identifies. If the archive has already reached or passed that batch, the archive's position
-     * must equal the fence's position. If the two positions differ, a clone of this cluster has
-     * written to the archive, and this method throws {@link Diverged}.
+     * identifies.
+     *
+     * <p>Throws {@link Diverged} if the archive has a later batch than that, or ends at the same
+     * batch number but with another running hash. In both cases, a clone of this cluster has
+     * written to the archive.
      */
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();

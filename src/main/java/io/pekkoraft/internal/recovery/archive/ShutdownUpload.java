@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each stopping node runs the job. The job finishes immediately if another node with replicas
  * keeps running, as in a rolling restart, or if a group has already lost its majority. Otherwise,
- * the first node in an order that all nodes share asks the archiver (the node that writes the
- * archive) to upload everything, and then lets the other nodes continue their shutdown.
+ * all nodes sort the stopping nodes in the same order. The first node asks the archiver (the node
+ * that writes the archive) to upload everything, and then lets the other nodes continue their
+ * shutdown.
  *
  * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
  * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has

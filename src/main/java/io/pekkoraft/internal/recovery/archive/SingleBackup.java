@@ -46,7 +46,7 @@ public final class SingleBackup implements RestoreSource {
 
   /**
    * Returns an id that is derived from the id of the backup, not from the cluster. Two backups of
-   * the same cluster must give different results, because a restore that started from one backup
+   * the same cluster must have different ids here, because a restore that started from one backup
    * cannot resume with the other.
    */
   @Override

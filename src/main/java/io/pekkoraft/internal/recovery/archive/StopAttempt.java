@@ -161,8 +161,8 @@ final class StopAttempt implements BackgroundJob {
 
   /**
    * Checks again that the closed nodes hold a majority of each group, because replicas may have
-   * moved since the nodes were first queried. No replica can move to an open node afterward,
-   * because the peers on closed nodes send messages only to each other.
+   * moved since the nodes were first queried. From now on, the peers on closed nodes send messages
+   * only to each other, so a replica can no longer move to a node that has not been closed.
    */
   private State onClosed(List<Report> closed) {
     if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {
@@ -209,8 +209,9 @@ final class StopAttempt implements BackgroundJob {
 
   /**
    * Records in the archive that the failed attempt is canceled, so that the nodes accept writes
-   * again. Returns false if nodes may stay closed, either because a node was already closed before
-   * this attempt, in which case nothing is recorded, or because the archive is unreachable.
+   * again. If a node was already closed before this attempt, the method cancels nothing and returns
+   * false. It also returns false if the archive is unreachable. In both cases, nodes may stay
+   * closed.
    */
   private boolean reopens(CloseAttempt failed) {
     if (participants.stream().anyMatch(it -> it.refusal().isPresent())) {

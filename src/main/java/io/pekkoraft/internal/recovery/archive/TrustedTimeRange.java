@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A part of the backup archive during which the clocks ran normally, so that each time from {@code
+ * A part of the backup archive during which the clocks did not jump, so that each time from {@code
  * first} to {@code last}, inclusive, identifies a position to which a restore can go. {@link
  * TrustedTimes} records these ranges. Invariant: {@code first.millis() <= last.millis()}.
  */

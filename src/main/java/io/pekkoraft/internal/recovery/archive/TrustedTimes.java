@@ -86,9 +86,9 @@ record TrustedTimes(
    *     by then. Empty if the segment is partial, which means that it leaves some of those writes
    *     to the next segment
    * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, read after the
-   *     archiver fetched the writes. The baseline time ignores a clock jump until the cluster has
-   *     accepted the jump. No correct timestamp of these writes is later than this time plus the
-   *     clock skew
+   *     archiver fetched the writes. The baseline time normally follows a jump of the clocks only
+   *     after the new time has lasted for 15 minutes. No correct timestamp of these writes is later
+   *     than this time plus the clock skew
    * @param observedSinceMillis the time since which at least one node has always been running, and
    *     would have noticed a clock jump
    * @param revoked the latest period that the clock first trusted and later found to be wrong
@@ -203,8 +203,12 @@ record TrustedTimes(
 
     /**
      * Adds the time at which the round started, so that a range also grows while nothing is
-     * written. This time may start a new range only if the segment has no writes, because {@code
-     * offset} might otherwise include writes from after that time.
+     * written.
+     *
+     * <p>If the segment has writes, some of them may be later than this time. The time may then
+     * extend the open range, but must not start a new one. The reason is that a restore includes
+     * all writes up to the first offset of a range, whatever their timestamps. The last offset of a
+     * range only limits the search for a time.
      *
      * @param offset the offset at which the segment ends
      */
@@ -278,10 +282,11 @@ record TrustedTimes(
   }
 
   /**
-   * Returns the times that a restore accepts, which are the parts of the ranges that no other range
-   * contradicts. First, {@link #resolveStepBack} drops the ranges whose times are probably wrong.
-   * If two of the remaining ranges overlap by more than the clock skew, the times in the overlap
-   * are ambiguous, and are removed from both ranges.
+   * Returns the times to which a restore may go, which are the parts of the ranges that no other
+   * range contradicts. First, {@link #resolveStepBack} drops the ranges whose times are probably
+   * wrong. The remaining ranges are called <em>accepted</em>. If two accepted ranges overlap by
+   * more than the clock skew, the times in the overlap are ambiguous, and are removed from both
+   * ranges.
    */
   List<TrustedTimeRange> trusted() {
     var accepted = new ArrayDeque<TrustedTimeRange>();
@@ -310,7 +315,7 @@ record TrustedTimes(
    * of {@code next} are called <em>contradicted</em>. If all contradicted ranges also start after
    * the start of {@code next}, then {@code next} replaces them once it has lasted longer than they
    * did together. As long as {@code next} does not replace them, it is added alongside them once it
-   * has lasted 15 minutes. Without this second rule, the correct times that follow a month with a
+   * has lasted 15 minutes. Without the 15-minute rule, the correct times that follow a month with a
    * wrong clock would not be accepted for another month.
    *
    * <p>For example, a node runs for 10 minutes with tomorrow's date, and then restarts with the

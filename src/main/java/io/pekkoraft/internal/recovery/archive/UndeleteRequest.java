@@ -13,8 +13,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A request to bring back a deleted entity. The command-line tool reads the entity from the backup
- * archive as it was at an earlier time, and sends this request to a node, which writes the entity
- * back to the event store. The node therefore receives no restored data other than this one entity.
+ * archive as it was at an earlier time, the <em>archived time</em>. The tool sends this request to
+ * a node, which writes the entity back to the event store. The node therefore receives no restored
+ * data other than this one entity.
  *
  * <p>An operator can <em>replace</em> the payload of a stored event, for example to remove personal
  * data. If that happened after the archived time, the archived entity still has the old payload.
@@ -23,9 +24,10 @@ import java.util.concurrent.CompletionStage;
  *     current highest sequence number
  * @param replacedAt the offset (the position in the order of all writes) at which a payload of the
  *     archived entity was last replaced, or 0 if no payload was replaced
- * @param force whether to proceed even if this brings back payloads that were replaced after the
- *     archived time, or if projections would receive only the entity's later events, because its
- *     first events had already been deleted at that time
+ * @param force whether to proceed in two cases that are otherwise rejected. In the first case, the
+ *     request brings back payloads that were replaced after the archived time. In the second case,
+ *     the archived entity lacks its first events, so projections would receive only its later
+ *     events
  */
 public record UndeleteRequest(Undelete content, long replacedAt, boolean force) {
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -71,16 +73,19 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
   }
 
   /**
-   * Fails if a projection would receive only the entity's later events without reporting that. This
-   * is the case if the entity's first events had already been deleted at the archived time, for
-   * example by event retention, and a projection may read the entity. A projection that already
-   * reports a gap (events that were removed before it read them) is ignored. The check is skipped
-   * if {@code force} is set.
+   * Fails if a projection would receive only the entity's later events, and would still appear to
+   * be complete. This is the case if the entity's first events had already been deleted at the
+   * archived time, for example by event retention, and a projection may read the entity. The check
+   * is skipped if {@code force} is set.
    *
    * <p>The deleted first events are not brought back. A view (a projection's read model in the
    * event store) may have no rows for the entity, because its handler has deleted them, or because
    * the view was built after the entity was deleted. Such a view would build rows from the later
    * events alone.
+   *
+   * <p>The check ignores a projection that already reports a gap (events that were removed before
+   * it read them). It also ignores the events up to {@code erasedAt}, the sequence number of an
+   * earlier deletion of the whole entity, because the entity started anew after that deletion.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

@@ -13,17 +13,20 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what the next segment of the backup archive contains, and computes the {@link
  * ArchiveCatalog} (the archive's table of contents) that is stored with it. The {@link Archiver}
- * calls this class in each upload round, and uploads the result. A segment contains the writes of
- * the event groups (the Raft groups that store the event store's entities) since the previous
- * segment. A restore applies the segments to a base backup (a full backup). There are three cases:
+ * calls this class in each upload round, and uploads the result.
+ *
+ * <p>A segment contains the writes of the event groups (the Raft groups that store the event
+ * store's entities) since the previous segment. A restore applies the segments to a base backup (a
+ * full backup). There are three cases:
  *
  * <ol>
  *   <li>The event groups have committed new batches of writes. The segment contains these batches.
  *   <li>The groups are idle. The segment is empty, and only extends the range of restorable times
  *       to the present. The groups do not have to write anything for such a segment.
- *   <li>The archive is new, or no node retains the next batches any more. An empty segment skips to
- *       the present, and the next base backup includes the skipped writes. Unless the archive is
- *       new, the catalog records a gap, which is a period that cannot be restored.
+ *   <li>The archive is new, or no node still has the batches that follow the last archived batch.
+ *       An empty segment skips to the present, and the next base backup includes the skipped
+ *       writes. Unless the archive is new, the catalog records a gap, which is a period that cannot
+ *       be restored.
  * </ol>
  *
  * This class is not thread-safe, and only the archiver calls it. The callbacks of the returned
@@ -76,8 +79,8 @@ final class UploadPlanner {
    *
    * @param before the catalog from which the segment continues
    * @param completeAt a time such that, with this segment, the archive contains all writes that
-   *     were acknowledged before that time. Empty if the segment is partial, which means that it
-   *     leaves acknowledged writes to the next segment
+   *     were acknowledged before that time. Empty if some acknowledged writes may be left for the
+   *     next segment
    */
   record Content(
       ArchiveCatalog before, ArchiveSegment segment, Optional<ClockReading> completeAt) {}

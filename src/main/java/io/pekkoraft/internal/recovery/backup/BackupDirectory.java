@@ -128,8 +128,9 @@ public final class BackupDirectory {
 
   /**
    * Returns the error for a backup without the file {@code checksums}. A backup in an unsupported
-   * format version need not have that file, so this method parses the manifest first, and throws
-   * the error about the format in that case.
+   * format version need not have that file, so this method parses the manifest first. For such a
+   * version, the parser throws a {@link BackupException} about the format, which this method does
+   * not catch.
    */
   private BackupException withoutChecksums() {
     try {
@@ -162,9 +163,7 @@ public final class BackupDirectory {
 
   /**
    * Returns the names of all files that have a checksum, except the manifest. In the archive, this
-   * can include files that the manifest does not name, such as {@code segment.json}, in which a
-   * backup that contains only snapshots records the number of the archive's newest segment (upload
-   * of new writes).
+   * can include files that the manifest does not name, such as {@code segment.json}.
    */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
@@ -363,8 +362,13 @@ public final class BackupDirectory {
   }
 
   /**
-   * Copies a snapshot file to {@code out} in the form that a restored group starts from, and
-   * verifies the file's checksum. See {@link SnapshotContent#copyAsRestored}.
+   * Copies a snapshot file to {@code out} as the first snapshot of a restored group, and verifies
+   * the file's checksum. The copy has the same state, but no client sessions. See {@link
+   * SnapshotContent#copyAsRestored}.
+   *
+   * @param restoredAt the log index at which the restored group begins, which tells its state
+   *     machine that earlier commands may have been lost. Empty if the backup is known to include
+   *     every command
    */
   void copyAsRestored(String file, Optional<LogIndex> restoredAt, OutputStream out) {
     Reader<byte[]> copyAll =

@@ -50,10 +50,9 @@ import java.util.stream.Stream;
  * @param cluster whether the event groups and machine groups ran on Pekko Cluster
  * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
  *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
- *     The list contains the groups from which no snapshot could be obtained, and also the groups in
- *     {@code unchangedMachineGroups}. The latter are listed because version 0.3.0 of the library
- *     ignores {@code unchangedMachineGroups} in a restore, and would otherwise regard those groups
- *     as deleted
+ *     The list contains the groups from which no snapshot could be obtained. It also repeats the
+ *     groups in {@code unchangedMachineGroups}, because a restore with version 0.3.0 of the library
+ *     ignores that field, and would otherwise regard the unchanged groups as deleted
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
  *     of the same archive, each mapped to the folder of that backup
  * @param machinesAsOf present only for a snapshot set: the time at which work on the set started.
@@ -86,9 +85,10 @@ record BackupManifest(
    * @param position the position of the group after the last of these batches
    * @param lastScrub the start time of the last scrub (the background check for corrupt data) that
    *     found all data of the copied replica correct
-   * @param erasureMark the time of the oldest deletion whose bytes the copied replica had not yet
-   *     physically removed from its files. A deletion at first only hides the data, so the
-   *     checkpoint may still contain data that was deleted from this time on
+   * @param erasureMark the checkpoint may still contain data that was deleted at or after this
+   *     time. A deletion at first only hides the data, and the replica erases the bytes from its
+   *     files later. This is the time of the oldest deletion that the copied replica had not erased
+   *     yet
    */
   record EventGroup(
       BatchPosition position,

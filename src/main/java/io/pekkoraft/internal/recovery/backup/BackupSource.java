@@ -37,13 +37,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <ul>
  *   <li>a snapshot of each plain group (a group whose peers the application spawns itself) on this
  *       node;
- *   <li>a snapshot of each machine group (a group of {@code ClusterRaft});
+ *   <li>a snapshot of each machine group (a group that runs a state machine of the application on
+ *       nodes that the library chooses, see {@code ClusterRaft});
  *   <li>the {@link EventGroupFiles}, which contain a database checkpoint (a point-in-time copy of
  *       the files) of each event group. Event groups are the Raft groups that store the event
  *       store's entities.
  * </ul>
  *
- * <p>The files stay readable until {@link #close} is called, while the cluster continues to accept
+ * The files stay readable until {@link #close} is called, while the cluster continues to accept
  * writes. An instance supports a single reader.
  */
 public final class BackupSource implements BackupContent {
@@ -82,9 +83,9 @@ public final class BackupSource implements BackupContent {
    * A failed step is retried for 20 seconds, after which the result fails with the reason.
    *
    * @param isForArchive if true, a machine group that provides no snapshot within {@link
-   *     #ARCHIVE_PATIENCE} is recorded as missing instead of failing the backup. An unavailable
-   *     machine group must not prevent the archive from backing up the event store, and the
-   *     archive's status reports the missing snapshot separately
+   *     #ARCHIVE_PATIENCE} is listed as missing in the backup's manifest instead of failing the
+   *     backup. An unavailable machine group must not prevent the archive from backing up the event
+   *     store
    */
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,

@@ -118,8 +118,8 @@ final class BackupStream extends InputStream {
     }
     files.addAll(source.files());
     var manifest = source.next(files.remove()).join();
-    // There may be no data files, because a cluster without the replicated journal has only the
-    // groups of ClusterRaft, and may not have created any of them yet.
+    // There may be no data files. A cluster without the event store has only the Raft groups of the
+    // application's own state machines, and the application may not have created any yet.
     hasEnded = files.isEmpty();
     return new BackupFrame(Kind.MANIFEST, manifest);
   }
@@ -161,9 +161,9 @@ final class BackupStream extends InputStream {
 
   /**
    * Restarts the backup after a failed read. A backup reads the checkpoint of each Raft group of
-   * the event store from the replica of the group's leader, so the likely cause is that this
-   * replica has crashed or is corrupt. In that case the group elects another leader, from which the
-   * next attempt reads.
+   * the event store from the group's leader, so the likely cause is that a leader has crashed or
+   * has corrupt data. In that case the group elects another leader, from which the next attempt
+   * reads.
    */
   private BackupFrame restart() {
     source.close();

@@ -32,8 +32,8 @@ public final class BackupUpload implements AutoCloseable {
   /**
    * Creates an upload into a folder of {@code store}.
    *
-   * @param folder the backup's folder within the store, which is either empty or ends with {@code
-   *     /}
+   * @param folder the path of the backup's folder within the store, which ends with {@code /}, or
+   *     the empty string for the root of the store
    */
   public BackupUpload(ObjectStore store, String folder) {
     this.store = store;

@@ -22,8 +22,8 @@ import java.util.function.LongConsumer;
  *
  * <p>Call {@link #fill} for each old group in ascending order, then {@link #write} for the changes
  * that follow the backup, and finally {@link #finish}. This class keeps no progress of its own.
- * After a crash, the caller can therefore resume from any earlier call, provided that the effects
- * of all calls before it were durable. The methods block.
+ * After a crash, the caller can therefore repeat this sequence from any call up to the first one
+ * whose effect was not yet durable. The methods block.
  */
 public final class GroupRewrite {
 
@@ -78,7 +78,7 @@ public final class GroupRewrite {
    * group's existing data is discarded first.
    *
    * @param progress receives byte counts that add up to {@link BackupDirectory#bytesOfGroup} if the
-   *     group is needed. It may pause or throw
+   *     group is needed. The callback may block to slow down the copy, or throw to abort it
    * @throws io.pekkoraft.admin.backup.BackupException if the backup is corrupt or incomplete
    */
   public void fill(BackupDirectory backup, int source, LongConsumer progress) {
@@ -150,14 +150,23 @@ public final class GroupRewrite {
   }
 
   /**
-   * Returns a bound for the offsets (positions in the order of all writes) that the backed-up
-   * cluster can have assigned by the time {@code nowMicros}. The bound depends on the time because
-   * offsets are derived from the clock, and that cluster may have kept writing after the backup.
-   * The result covers only the stored offsets and those that run ahead of the clock, so it can be
-   * below the offset that corresponds to {@code nowMicros} itself.
+   * Returns the bound that the restored data gives for the offsets (positions in the order of all
+   * writes) of the backed-up cluster.
    *
-   * <p>Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has
-   * been called.
+   * <p>That cluster may have kept writing after the backup. Offsets are derived from the clock, so
+   * the time {@code nowMicros} normally bounds the offsets of those later writes. The result does
+   * not include that bound, so a complete bound is the maximum of the two. The result covers what
+   * the time alone does not:
+   *
+   * <ul>
+   *   <li>It is at least the highest offset that the groups have stored.
+   *   <li>After a clock fault, a group may assign offsets that are ahead of the clock by a stored
+   *       amount. The result is then at least the offset that this group can have reached by {@code
+   *       nowMicros}.
+   * </ul>
+   *
+   * Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has been
+   * called.
    */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);

@@ -198,9 +198,9 @@ public final class MachineSnapshots {
 
   /**
    * Returns the end of the log of each of the {@link #groups}, keyed by group name. The value is
-   * empty for a group that has no {@link ConfirmedLeader}.
+   * empty for a group that has no leader with a quorum in its term (see {@link ConfirmedLeader}).
    *
-   * @param countsElapsedTime true if every log entry counts as a change while the state machine has
+   * @param countsElapsedTime true to count every log entry as a change while the state machine has
    *     a pending timer. Each entry records how much time has passed in the group, so even an entry
    *     without a command shortens the timer's remaining delay, which is part of the snapshot
    */

@@ -205,9 +205,9 @@ public record NewCluster(
    * such a lock, and has to wait until the lock has certainly expired. With this flag, it does not
    * have to wait.
    *
-   * <p>The flag is not set if the data has the format of release 0.3.0. Some nodes of such a
-   * standby may still run that release and would ignore the flag, so the replicas of a group would
-   * start with different states.
+   * <p>The flag is not set if the data has format version 8, that of release 0.3.0. Some nodes of
+   * such a standby may still run that release and would ignore the flag, so the replicas of a group
+   * would start with different states.
    */
   public NewCluster withFinalSnapshots() {
     var isKnownToAllNodes = format >= FORMAT_WITH_FINAL_SNAPSHOTS;

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * A small checksummed file in a node's data directory that stores one value as JSON, such as the
- * description of the last backup. The methods that access the file block.
+ * description of the last backup. The methods perform blocking I/O.
  */
 public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
   public static <T> NodeFile<T> in(String dataDirectory, String name, Class<T> type) {

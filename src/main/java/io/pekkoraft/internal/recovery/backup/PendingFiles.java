@@ -12,10 +12,9 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Presents the files of a backup, which come from different sources such as event groups and
- * snapshots, as one {@link BackupFiles}. The files are listed in the order in which they were
- * added, so callers add them in the order of the backup's manifest. The content of a data file is
- * read only when its chunks are requested.
+ * Presents the files of a backup, which come from different sources, as one {@link BackupFiles}.
+ * The files are listed in the order in which they were added, so callers add them in the order of
+ * the backup's manifest. The content of a data file is read only when its chunks are requested.
  */
 final class PendingFiles implements BackupFiles {
 

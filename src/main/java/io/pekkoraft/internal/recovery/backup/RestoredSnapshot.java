@@ -10,12 +10,14 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The snapshot from which a restored group that runs an application's state machine starts, whether
- * the application spawns its peers (a plain group) or the library does (a machine group). The
- * snapshot contains the saved state, timers and state machine version, but no client sessions. Its
- * term and index are chosen by {@link NewStart}, so that the restored group does not reuse the
- * terms and indexes of the <em>former group</em> (the group that was backed up), which applications
- * use as fencing tokens.
+ * The first snapshot of a Raft group that is restored from a backup. The group runs an
+ * application's state machine. It is a <em>plain group</em> if the application spawns its peers,
+ * and a <em>machine group</em> if the library does.
+ *
+ * <p>The snapshot contains the saved state, timers and state machine version, but no client
+ * sessions. {@link NewStart} chooses its term and index, so that the restored group does not reuse
+ * the terms and indexes of the <em>former group</em> (the group that was backed up). This matters
+ * because applications use terms and indexes as fencing tokens.
  *
  * @param file the name of the file in {@code backup} that contains the saved snapshot
  * @param highestSaved the term or the index of the saved snapshot, whichever is higher
@@ -44,10 +46,10 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
    *
    * @param now the time from which the first term and index are derived. It must be the same for
    *     all founding members of the group
-   * @param isFinal true if the snapshot includes every command of the former group. Normally, the
-   *     snapshot tells the state machine that it was restored, and that later commands, such as the
-   *     grant of a lock, may have been lost. A final snapshot does not do so. The first term and
-   *     index are chosen by {@link NewStart} in both cases
+   * @param isFinal true if the snapshot includes every command of the former group. If false, the
+   *     snapshot also records the index at which the restored group begins. The state machine can
+   *     read that index, and so learns that commands of the former group, such as the grant of a
+   *     lock, may have been lost. {@link NewStart} chooses the first term and index in both cases
    */
   void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {

@@ -20,7 +20,8 @@ import java.util.TreeSet;
  *
  * <p>All replicas of a group must start from the same snapshot, even if each node restores its own
  * directory. The choice is therefore recorded in this value, which the nodes share. The methods
- * that access a store block, and throw a {@link BackupException} on failure.
+ * that take an {@code ObjectStore} (a storage location for backups) block, and throw a {@link
+ * BackupException} on failure.
  *
  * @param machines the location of each machine group's snapshot, keyed by group name
  * @param plainGroups the location of each plain group's snapshot, keyed by group name

@@ -36,9 +36,9 @@ import java.util.function.Supplier;
  * new groups are chosen. Commands that only read a backup, such as an export or the restore drill
  * (a test restore), use the same code and never adopt the databases.
  *
- * <p>Each group has one directory for each replica that is restored. For example, the database of
- * group 2 is the subdirectory {@code events-2} of each of that group's directories, where a later
- * process can find it again. Changes to a group that has no directories are ignored.
+ * <p>The caller gives each group one directory for each replica that is restored. The replica's
+ * database is a subdirectory with the group's name, such as {@code events-2}, so a later process
+ * can find it again. Changes to a group that has no directories are ignored.
  *
  * <p>The methods block. This class is not thread-safe.
  */
@@ -307,15 +307,16 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Returns a bound for the offsets (positions in the order of all writes to the event store) that
-   * the former cluster can have assigned by {@code nowMicros}. The former cluster is the cluster
-   * from which the backup was taken, and it may have kept writing after the backup.
+   * Returns the offset above which the restored cluster must start, so that it does not reuse
+   * offsets of the former cluster. An offset is a position in the order of all writes to the event
+   * store. The former cluster is the cluster from which the backup was taken, and it may have kept
+   * writing until {@code nowMicros}.
    *
-   * <p>Offsets are derived from the clock, but a group's offsets may run ahead of the clock. Each
-   * group has stored by how much they did (see {@link TimeMark}). The result covers the stored
-   * offsets and this lead, but not a lead that arose only after the backup. For a group without a
-   * lead, the current time is itself a sufficient bound, and the result covers only the stored
-   * offsets.
+   * <p>Offsets are derived from the clock. Normally, the restored cluster's clock therefore keeps
+   * it above the writes that followed the backup, and the result covers only the offsets in the
+   * backup. After a clock fault, however, a group's offsets may stay ahead of the clock, and the
+   * group stores this difference (see {@link TimeMark}). The result then also covers {@code
+   * nowMicros} plus the difference. It cannot cover a difference that arose only after the backup.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()

@@ -51,11 +51,15 @@ public sealed interface ExportLine {
   /**
    * The first line of an export.
    *
-   * @param offset the offset of the last write in the export
-   * @param next the offset after which the next incremental export can continue, because no later
-   *     write is assigned an offset up to this value. An incremental export contains only the
-   *     writes after the offset at which an earlier export ended. It omits the events above {@code
-   *     next}, whereas other exports include them
+   * <p>An <em>incremental export</em> contains only the writes after a given offset, which is the
+   * value of {@code next} in the previous export. It omits the events above its own {@code next},
+   * so that no event appears in two incremental exports. An export that is not incremental includes
+   * those events.
+   *
+   * @param offset the offset of the last write in the data from which the export was made
+   * @param next the offset after which the next incremental export continues. It is chosen before
+   *     the data is copied for the export, and the copy contains every write up to it. The copy may
+   *     also contain some, but not all, of the writes above it; see {@link ExportOffset}
    * @param partial the filters of a partial export, or empty for a full export
    * @param gaps the offset ranges from which no query may resume; see {@link Gap}. The list is
    *     empty for a partial export
@@ -111,7 +115,7 @@ public sealed interface ExportLine {
    * @param deletedTo the sequence number up to which the events are deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
    *     no such deletion. Such a deletion uses up one sequence number, as an event would
-   * @param deleted true if the whole entity is deleted
+   * @param deleted true if the whole entity has been deleted, and has not been written since
    * @param offset the offset at which the query for persistence ids lists this id
    */
   record Entity(
@@ -197,11 +201,13 @@ public sealed interface ExportLine {
    * A deletion marker, which records that events were deleted from a slice, so that a projection
    * that had not reached {@code offset} can detect that it has missed events.
    *
-   * <p>The markers with {@code removedAt} that have the same slice and topic are summarized by one
-   * additional line. That line has their highest offset, no {@code removedAt}, and the bitwise
-   * complement of their topic.
+   * <p>A slice and topic can have many markers whose {@code removedAt} is not 0. One additional
+   * line summarizes them by their highest offset, so that a projection that has reached this offset
+   * does not have to check them one by one. The summary has no {@code removedAt}. Its topic is the
+   * bitwise complement of their topic, which distinguishes it from an ordinary marker.
    *
    * @param topic the hash that identifies the tag or entity type of the deleted events
+   * @param offset the highest offset of the deleted events, or empty if it is unknown
    * @param removedAt the offset at which the events' whole entity was deleted, or 0 if the events
    *     were deleted in another way; see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
    */
@@ -227,11 +233,14 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * One instance of a projection, such as the instance for one tag or one range of slices.
+   * One instance of a projection, such as the instance for one tag or one range of slices. When the
+   * number of instances changes, an instance takes over slices that other instances have already
+   * processed in part.
    *
+   * @param sources the tags or slice ranges that the instance reads
    * @param shares the slice ranges for which the instance records the progress, each with the
-   *     offset up to which a former owner has processed it. Empty if these ranges are exactly those
-   *     in {@code sources}, and none has an offset of a former owner
+   *     offset up to which the previous instance has processed it. Empty if these ranges are
+   *     exactly those in {@code sources}, and none has such an offset
    * @param retired true if an operator has declared with {@code ctl retire} that the instance no
    *     longer runs
    */
@@ -248,8 +257,8 @@ public sealed interface ExportLine {
    * The metadata of a view, which is a read model that a projection stores in the event store.
    *
    * @param backfilling true if the existing rows are still being reindexed, so that some rows have
-   *     the entries of an earlier set of indexes. The row that the reindexing has reached is not
-   *     exported, so it starts again at the first row after an import
+   *     the entries of an earlier set of indexes. The export does not record how far the reindexing
+   *     has come, so the reindexing starts again at the first row after an import
    * @param tables the tables of the view, or empty if the view has only an unnamed table with text
    *     keys
    */
@@ -297,7 +306,9 @@ public sealed interface ExportLine {
    * @param table the name of the row's table, or empty for the unnamed table
    * @param key the key of the row. In JSON, a simple key is a string, and a compound key is the
    *     list of its parts
-   * @param origin the index keys of the row. An export includes them if the view has indexes
+   * @param origin the index keys and the hash of the payload that the row had when it was exported.
+   *     An import uses the keys only if the payload has not been edited since. An export includes
+   *     this field if the view has indexes
    * @param indexKeys the index keys in an export of release 0.2.0, which has this field instead of
    *     {@code origin}
    */

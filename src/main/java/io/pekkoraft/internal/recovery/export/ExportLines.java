@@ -31,14 +31,18 @@ import java.util.stream.Stream;
 
 /**
  * Converts the content of the event groups (the Raft groups that store the event store's entities)
- * into the lines of one export, on behalf of {@link Exporter}. The header comes first, followed by
- * the selected entities with their events, snapshots and durable states. A full export continues
- * with the projections, the deletion markers (which let a projection detect that it has missed
- * deleted events) and the {@link ExportLine.RefusedOffset}s. The last line has the number of lines
- * between the header and itself.
+ * into the lines of one export, on behalf of {@link Exporter}.
  *
  * <p>An offset is the position of a write in the order of all writes to the event store. An
- * incremental export contains only the writes after a given offset.
+ * <em>incremental</em> export contains only the writes after a given offset. A <em>full</em> export
+ * is neither incremental nor filtered by namespace, id prefix or tag.
+ *
+ * <p>The header comes first, followed by the selected entities with their events, snapshots and
+ * durable states. A full export continues with the projections, the deletion markers and the
+ * refused offsets. A deletion marker lets a projection detect that it has missed deleted events. A
+ * refused offset is one from which a query was not allowed to resume, for example because a restore
+ * from a backup had discarded that write. It is exported so that it continues to be refused. The
+ * last line has the number of lines between the header and itself.
  */
 final class ExportLines {
   private final Selection selection;
@@ -50,8 +54,9 @@ final class ExportLines {
   /**
    * Creates the converter for one export.
    *
-   * @param next the offset after which the next incremental export continues; see {@link
-   *     ExportLine.Header}
+   * @param next the offset after which the next incremental export continues. The data that is
+   *     being exported contains every write up to this offset, and may contain some of the later
+   *     writes
    */
   ExportLines(Selection selection, long next, Consumer<ExportLine> out) {
     this.selection = selection;
@@ -105,8 +110,10 @@ final class ExportLines {
   }
 
   /**
-   * Returns the offset ranges from which no query may resume (see {@link ExportLine.Gap}). Equal
-   * ranges of adjacent slices are merged into one entry.
+   * Returns the offset ranges from which no query may resume. Any writes in such a range were
+   * discarded, for example by a restore from a backup, so a reader with such an offset has seen
+   * writes that no longer exist. Equal ranges of adjacent slices are merged into one {@link
+   * ExportLine.Gap}.
    */
   private static List<ExportLine.Gap> gaps(Supplier<Stream<GroupContent>> groups, long end) {
     var gaps = new ArrayList<ExportLine.Gap>();

@@ -47,8 +47,7 @@ import org.jspecify.annotations.Nullable;
  * changes any, and publishes no directory until all are prepared.
  *
  * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
- * for each other, so no pause is needed between rounds. The rounds also make the standbys read the
- * same source files at about the same time.
+ * for each other, so no pause is needed between rounds.
  *
  * <p>The standbys share their plan (the description of what they restore) and the ids of the new
  * cluster through a {@link StandbyCoordination}. The source may be read-only, so these objects are
@@ -100,7 +99,7 @@ public final class LocalRestore implements BackgroundJob {
   private boolean hasBegun;
 
   /**
-   * True once this run or an earlier attempt may have published a directory. A node may then
+   * True once this attempt or an earlier attempt may have published a directory. A node may then
    * already be running on that directory, so a failure must not delete any of the restored data.
    */
   private boolean isPublishing;
@@ -120,8 +119,8 @@ public final class LocalRestore implements BackgroundJob {
    * @param environment the environment of the standbys. Its executor also runs their steps, so the
    *     executor needs one thread for each directory
    * @throws BackupException if the source cannot restore the requested point, if a directory
-   *     contains other data, if the target does not suit the source, or if this machine's clock is
-   *     behind the time of the data
+   *     contains other data, if the options in {@code target} cannot work (such as more replicas
+   *     than directories), or if this machine's clock is behind the time of the data
    */
   public LocalRestore(
       Supplier<RestoreSource> sources,
@@ -292,8 +291,9 @@ public final class LocalRestore implements BackgroundJob {
   /**
    * Creates the standbys, each of which locks its directory. If locking fails, another process may
    * be using the directories, and that process's files must not be deleted. After such a failure,
-   * this method therefore cleans up only the directories that it has locked, and only if no plan
-   * has been stored yet.
+   * this method therefore cleans up only the directories that it has locked. It cleans up nothing
+   * if a plan is already stored, because the directories may then contain the work of another
+   * attempt.
    */
   private void lockDirectories() {
     var own =

@@ -27,8 +27,8 @@ import java.util.stream.IntStream;
  * cluster</em>. The archive receives the writes in uploads called <em>segments</em>. The promotion
  * first <em>fences</em> the former cluster, by writing an object to the archive that makes that
  * cluster reject writes (it is then <em>shut out</em>). It then stores a <em>decision</em>, which
- * fixes the archive position (the <em>cut</em>) at which all standby nodes stop, and the ids of the
- * new cluster.
+ * fixes the archive position (the <em>cut</em>) at which all standby nodes stop, and the id and
+ * nodes of the new cluster.
  *
  * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
  * continues to acknowledge writes. For a planned failover, an operator therefore first
@@ -36,16 +36,17 @@ import java.util.stream.IntStream;
  * writes and declares a {@link FinalSegment}, which proves that the archive contains all
  * acknowledged writes. A promotion without this proof requires {@code --force}.
  *
- * <p>The cut is normally the end of the archive, which each node then reaches on its own. If the
- * archive is lost, the nodes cannot advance, and may have stopped at different segments. In that
- * case, the cut is the newest state for which every event group (a Raft group that stores a share
- * of the event store's entities) has a replica on some node. The nodes that do not have this state
- * join the new cluster without data.
+ * <p>The cut is normally the end of the archive, to which each node advances on its own once it has
+ * read the decision. If the archive is lost, the nodes cannot advance, and may have stopped at
+ * different segments. In that case, the cut is the newest state for which every event group (a Raft
+ * group that stores a share of the event store's entities) has a replica on some node. The nodes
+ * that do not have this state join the new cluster without data.
  *
  * <p>A decision cannot be changed, because nodes may already have carried it out. However, the
- * decision becomes <em>void</em> if the former cluster is reopened for writes, which only the
- * archive shows. A repeated command therefore checks the archive before it reports an earlier
- * decision, and fails if the decision is void, even with {@code --force}.
+ * decision becomes <em>void</em> if the former cluster is reopened for writes, for example with
+ * {@code ctl open --force}. The reopening is recorded only in the archive, and not in the decision.
+ * A repeated command therefore checks the archive before it reports an earlier decision, and fails
+ * if the decision is void, even with {@code --force}.
  *
  * <p>The command is a state machine with the states in {@link State}, and {@link #transition} lists
  * all transitions. It stores nothing on its own machine. If it is interrupted, the next command
@@ -80,8 +81,8 @@ public final class Promotion {
   private boolean isForced;
 
   /**
-   * The state that the archive can provide. The field is set in {@code CHECKING}, and is updated in
-   * {@code FREEZING}.
+   * The state of the data that the archive can provide. The field is set in {@code CHECKING}, and
+   * is updated in {@code FREEZING}.
    */
   private Offer offer;
 
@@ -110,7 +111,10 @@ public final class Promotion {
    */
   private Optional<FinalSegment> fencedAt = Optional.empty();
 
-  /** The state and the founding nodes of the new cluster. The field is set in {@code CHOOSING}. */
+  /**
+   * The state of the data and the founding nodes of the new cluster. The field is set in {@code
+   * CHOOSING}.
+   */
   private Choice choice;
 
   /**
@@ -134,13 +138,13 @@ public final class Promotion {
      */
     FENCING,
     /**
-     * Freezes the standby nodes, which tells them to stop following the archive, and then finds the
-     * end of the archive. No node advances beyond that end.
+     * Freezes the standby nodes, which tells them to pause until there is a decision, and then
+     * finds the end of the archive. Because the freeze comes first, no node can be beyond that end.
      */
     FREEZING,
     /**
-     * Chooses the state with which the new cluster starts, and the nodes that bootstrap the
-     * cluster.
+     * Chooses the state of the data with which the new cluster starts, and the nodes that bootstrap
+     * the cluster.
      */
     CHOOSING,
     /**
@@ -365,9 +369,13 @@ public final class Promotion {
 
   /**
    * Returns the number of the segment that was the newest in the archive when {@code ctl erase}
-   * last removed deleted data from the former cluster's files. The number comes from a note that
-   * {@code ctl erase} leaves in the archive. If the note is missing or unreadable, the result is
-   * {@code Long.MAX_VALUE}, which makes the nodes remove all deleted data from their files.
+   * last ran in the former cluster. A deletion only hides data, and that command removes the hidden
+   * bytes from the files. Each standby node must also remove the data that was deleted up to that
+   * segment, before it becomes a node of the new cluster.
+   *
+   * <p>The number comes from a note that {@code ctl erase} leaves in the archive. If the note is
+   * missing or unreadable, the result is {@code Long.MAX_VALUE}, which makes the nodes remove all
+   * deleted data from their files.
    */
   private Optional<Long> lastErasure() {
     return ifReadable(
@@ -402,9 +410,12 @@ public final class Promotion {
   /**
    * Completes a command with {@code --force} that has found an earlier decision, if the archive
    * does not confirm that the former cluster is shut out. Tries to fence the former cluster again,
-   * because the archive may have become writable since the earlier command. Then allows the nodes
-   * to finish without that confirmation (see {@link StandbyCoordination#waiveConfirmation}), and
-   * adds {@code loss} to the sentences that warn the operator of possible data loss.
+   * because the archive may have become writable since the earlier command.
+   *
+   * <p>If a decision lists no possible data loss, each node waits for the same confirmation before
+   * it turns its directory into a data directory. This method lifts that requirement (see {@link
+   * StandbyCoordination#waiveConfirmation}), and adds {@code loss} to the sentences that warn the
+   * operator of possible data loss.
    */
   private void repeatUnconfirmed(String loss) {
     readArchive(); // This call throws if the archive belongs to another cluster.
@@ -463,10 +474,11 @@ public final class Promotion {
    * Returns the final segment of the closed former cluster. If there is no valid final segment,
    * adds the reason to {@code losses} and returns empty.
    *
-   * <p>A {@code ctl open} that runs after the fencing marks the final segment as invalid in the
-   * archive. However, no node of the former cluster accepts writes again, because each node finds
-   * the promotion in the archive. If this command has fenced the cluster at a final segment, this
-   * method therefore returns that segment despite the mark.
+   * <p>An operator may run {@code ctl open} without {@code --force} after the cluster has been
+   * fenced. That command marks the final segment as invalid in the archive, but does not reopen the
+   * cluster, because each node finds the promotion in the archive and keeps rejecting writes. If
+   * this command has fenced the cluster at a final segment, this method therefore returns that
+   * segment despite the mark.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {

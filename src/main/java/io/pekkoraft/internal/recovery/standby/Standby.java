@@ -42,8 +42,14 @@ import org.jspecify.annotations.Nullable;
  * archive.
  *
  * <p>A {@link Promotion} is the command that turns the standby into a running cluster, the <em>new
- * cluster</em>. The command <em>freezes</em> the nodes, so that they accept no newer segment, and
- * stores a <em>decision</em> with the cut and the ids of the new cluster.
+ * cluster</em>. The command <em>freezes</em> the nodes, so that they accept no newer segment. It
+ * stores a <em>decision</em>, which specifies the cut, the Raft groups of the new cluster, and the
+ * data directories that hold their peers.
+ *
+ * <p>The promotion also <em>shuts out</em> the former cluster, by writing an object to the archive
+ * that makes that cluster reject writes. An operator can later <em>reopen</em> the former cluster
+ * for writes, for example with {@code ctl open --force}. The promotion is then void, because only
+ * one of the two clusters may accept writes.
  *
  * <p>The job has three phases. First, it agrees with the other nodes, through the {@link
  * StandbyCoordination}, on the event groups (the Raft groups that store the entities) that this
@@ -103,9 +109,10 @@ public final class Standby implements BackgroundJob {
   private boolean isFrozen;
 
   /**
-   * The number of the segment that was the newest in the archive when {@code ctl erase} last
-   * removed deleted data from the former cluster's files, as of this node's last check of the
-   * archive. This node must remove that data from its own files too.
+   * Identifies the former cluster's latest run of {@code ctl erase} that this node has found in the
+   * archive. That command removes deleted data from the cluster's files, and this node must remove
+   * the data from its own files too. The value is the number of the segment that was the newest
+   * when the command ran.
    */
   private Optional<Long> erasure = Optional.empty();
 
@@ -312,8 +319,8 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Returns true if the directory is finished, or if only renames remain. The next steps perform
-   * those renames, and do not need the source for them.
+   * Returns true if the directory is finished, or if all its files have been written and only have
+   * to be moved into place. The next steps do that without reading the archive or backup.
    */
   boolean isPrepared() {
     return directory.isFinished() || directory.isPrepared();
@@ -575,11 +582,13 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Finishes a directory that cannot be one of the directories with which the new cluster starts.
-   * Either the decision does not list the directory, or a copy of the directory (such as a disk
-   * snapshot) has already created the Raft peers that the decision assigns to it. The node then
-   * joins the new cluster as a new node without data. Any data in the directory is discarded,
-   * because the peers that were assigned to this node may already have voted from another
-   * directory, and must not vote twice.
+   * There are two cases. Either the decision does not list the directory, or the directory was
+   * duplicated (for example from a disk snapshot), and the job on the duplicate has already claimed
+   * the Raft peers that the decision assigns to the directory.
+   *
+   * <p>The node then joins the new cluster as a new node without data. Any data in the directory is
+   * discarded, because the peers that were assigned to this node may already have voted from
+   * another directory, and must not vote twice.
    */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
@@ -783,10 +792,15 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Throws if the promotion has become void because the former cluster was reopened, which only the
-   * archive shows. For a promotion that was reported as lossless, this method also throws if the
-   * archive cannot confirm that the former cluster is still shut out (forced to reject writes),
-   * unless the operator has waived the confirmation with {@code --force}.
+   * Checks in the archive that the former cluster is still shut out, and throws if that cluster has
+   * been reopened.
+   *
+   * <p>The archive may give no answer, for example because it cannot be read. This method then
+   * throws only if {@code isLossless} is true and the operator has not waived the confirmation with
+   * {@code --force}.
+   *
+   * @param isLossless true if the decision lists no possible data loss. That promise holds only as
+   *     long as the former cluster accepts no further writes
    */
   private void requireConfirmed(ArchivedStops.Takeover takeover, boolean isLossless) {
     var holds = new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.HOLDS;

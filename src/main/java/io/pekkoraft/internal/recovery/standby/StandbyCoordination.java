@@ -36,7 +36,8 @@ import java.util.stream.IntStream;
  * <pre>
  *   standby/plan        the {@link Plan}, written by the first node that starts
  *   standby/node-N      the name and zone of a node, which uses the first free number N
- *   standby/report-N    the {@link StandbyReport} of node N; no other object is replaced
+ *   standby/report-N    the {@link StandbyReport} of node N. Reports are the only objects
+ *                       that are overwritten
  *   standby/frozen      tells the nodes to stop following, because a promotion has started
  *   standby/promotion   the {@link Decision}
  *   standby/unconfirmed lets the nodes finish although the archive does not confirm that the
@@ -64,8 +65,9 @@ public record StandbyCoordination(ObjectStore store) {
   private static final String UNCONFIRMED = "unconfirmed";
 
   /**
-   * How long after its decision an interrupted restore can still be resumed. The time is long
-   * enough to restart a machine; see {@link Decision#requireRecent}.
+   * How long an interrupted restore can still be resumed, counted from the time at which its {@link
+   * Decision} was made. The time is long enough to restart a machine; see {@link
+   * Decision#requireRecent}.
    */
   private static final Duration MAX_AGE_OF_RESUMED_DECISION = Duration.ofMinutes(5);
 
@@ -124,14 +126,16 @@ public record StandbyCoordination(ObjectStore store) {
    *     with {@code --force}
    * @param isFormerShutOut true if the archive contains the object that makes the former cluster
    *     reject writes, which is called shutting that cluster out
-   * @param stop present if {@code ctl close} had stopped the former cluster's writes before that
-   *     cluster was shut out. The archive numbers the runs of {@code ctl close}, and the value is
-   *     the number of that run. Empty if the former cluster may still have been accepting writes
+   * @param stop the number that the archive gave to the run of {@code ctl close} that stopped the
+   *     former cluster's writes before the promotion. Empty if that cluster may still have been
+   *     accepting writes when it was shut out
    * @param takeover the facts with which a later check determines whether the former cluster has
    *     been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
-   * @param erasure if present, the nodes must remove the data that the former cluster has erased
-   *     from their own files before they finish. The value is the number of the segment that was
-   *     the newest when {@code ctl erase} last ran, or {@code Long.MAX_VALUE} if that is unknown
+   * @param erasure the number of the segment that was the newest when {@code ctl erase} last
+   *     removed deleted data from the former cluster's files. Before a node finishes, it must
+   *     remove the data that was deleted up to that segment from its own files too. The value
+   *     {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
+   *     removed. Only a promotion without {@code losses} sets this field
    */
   public record Decision(
       ArchivedState state,
@@ -159,9 +163,9 @@ public record StandbyCoordination(ObjectStore store) {
      * (of the library's locks) and the first event store offsets of the new cluster are derived
      * from the time of the decision, and another cluster may have used higher values since then.
      *
-     * <p>Call this method only while no directory has been published (made ready for a node to
-     * start). After that, the restore must be completed with the same decision, because all other
-     * directories must agree with the published directory.
+     * <p>Call this method only while no directory has been finished. After that, the restore must
+     * be completed with the same decision, because all other directories must agree with the
+     * finished directory.
      */
     void requireRecent(Instant now, Object directory, String advice) {
       if (now.isAfter(cluster.time().plus(MAX_AGE_OF_RESUMED_DECISION))) {
@@ -346,9 +350,13 @@ public record StandbyCoordination(ObjectStore store) {
   }
 
   /**
-   * Allows the nodes to carry out a decision that reports no data loss even if the archive cannot
-   * confirm that the former cluster still rejects writes. The operator thereby accepts the risk
-   * that the former cluster has been reopened, which would make the decision void.
+   * Lets the nodes finish without a confirmation from the archive.
+   *
+   * <p>A promotion without {@link Decision#losses} promises that no write is lost, which is true
+   * only while the former cluster rejects writes. Each node therefore normally finishes such a
+   * promotion only if the archive confirms that the former cluster is still shut out. With this
+   * waiver, the operator accepts the risk that the former cluster has been reopened unnoticed. A
+   * promotion with losses makes no such promise, and needs no confirmation.
    */
   void waiveConfirmation() {
     store.create(FOLDER + UNCONFIRMED, "{}".getBytes(UTF_8));

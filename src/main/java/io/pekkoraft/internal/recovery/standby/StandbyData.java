@@ -84,10 +84,10 @@ final class StandbyData implements AutoCloseable {
    *     this node does not need them
    * @param cut the cut up to which the databases durably contain all writes
    * @param written the cut beyond which the databases contain no write
-   * @param erasedAt the number of the segment at which the base backup was taken, or after which
-   *     the files were last rewritten without deleted data. The files contain no data that the
-   *     former cluster erased (removed from its own files with {@code ctl erase}) before it
-   *     archived this segment
+   * @param erasedAt a segment number. The databases' files contain no data that the former cluster
+   *     erased (removed from its own files with {@code ctl erase}) before it archived that segment.
+   *     The number starts as the segment at which the base backup was taken, and {@link
+   *     StandbyData#onRewritten} advances it
    */
   private record Note(
       Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
@@ -189,7 +189,9 @@ final class StandbyData implements AutoCloseable {
 
   /**
    * Returns true if applying further segments cannot bring the databases to exactly the state at
-   * {@code goal}, for example because they may already contain later writes.
+   * {@code goal}. Either they may already contain writes that {@code goal} does not include, or
+   * they have reached its position in the archive with a different state, so that no segment is
+   * left to apply.
    */
   boolean isBeyond(ArchiveCut goal) {
     return !goal.includes(written) || cut.endsLike(goal) && !cut.equals(goal);
@@ -225,9 +227,10 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      // The data had already reached the segment erasedAt, but this segment has a lower number.
-      // This happens if a new archiver (the node that writes the archive) reuses segment numbers.
-      // Reset erasedAt, because it can no longer be compared with the numbers of new segments.
+      // The segment to apply has a lower number than erasedAt, which the data had already reached.
+      // This happens if a new archiver (the node that writes the archive) has not seen the last
+      // segments of its predecessor, and reuses their numbers. The old number cannot be compared
+      // with the new ones, so reset erasedAt to 0, which means that nothing is known to be erased.
       saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {
@@ -294,6 +297,11 @@ final class StandbyData implements AutoCloseable {
    *
    * <p>Both steps make the same changes in every replica of a group. The method can be repeated
    * after a crash.
+   *
+   * @param highestOffset a bound for all groups: the maximum of the archive's offsets and of the
+   *     {@link #offsetBound} that each node has reported
+   * @param time the time at which the promotion or restore was decided, which is the same on all
+   *     nodes
    */
   void finish(long highestOffset, Instant time) {
     rewrite.finish();

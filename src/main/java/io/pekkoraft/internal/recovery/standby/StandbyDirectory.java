@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  * <em>void</em> if the archived cluster is reopened for writes. The <em>decision</em> of a
  * promotion or restore fixes the data and the ids with which the new cluster starts.
  *
+ * <p>Either each node restores its own directory, or a {@link LocalRestore} restores all
+ * directories of the new cluster in one process. A local restore keeps the state that its
+ * directories share, such as the decision, in the first of them.
+ *
  * <p>A node must not start on a partially restored directory. Until the directory is finished, the
  * restored data is therefore kept in the subdirectory {@code unfinished-restore}, whose existence
  * prevents a node from starting. Finishing has two stages. {@link #prepare} writes the content of
@@ -47,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  *   unfinished-restore/snapshots-ID/  copies of the snapshots of the application's groups
  *   unfinished-restore/result/        the future content of the data directory
  *   unfinished-restore/rehearsal/     see {@link #rehearse}
- *   unfinished-restore/coordination/  only in the first directory of a {@link LocalRestore}
- *   promoted-by                       lets a later run check whether the promotion is void
+ *   unfinished-restore/coordination/  the shared state of a local restore
+ *   promoted-by                       lets a later process check whether the promotion is void
  *   restored-with                     see {@link Restored}
  *   restored-from                     the archive, or the id of a local restore; written last
  * </pre>
@@ -93,6 +97,8 @@ final class StandbyDirectory implements AutoCloseable {
    * The durable state of an unfinished directory.
    *
    * @param id the id of the data directory. A directory that has been emptied generates a new id
+   * @param snapshots the snapshots of the application's groups that have been copied from the
+   *     archive, if any
    * @param snapshotsIn the name of the subdirectory that contains the local copies of the snapshots
    * @param token the random value that distinguishes this directory from copies of it, of which
    *     only one may create the first peers of the new cluster; see {@link
@@ -132,7 +138,7 @@ final class StandbyDirectory implements AutoCloseable {
 
   /**
    * Describes the restore that has finished a directory, so that a repeated command can check that
-   * it requests the same data. It is stored only if the node ran its own restore command.
+   * it requests the same data. It is not stored for a promotion or a {@link LocalRestore}.
    *
    * @param source the id of the archived cluster; see {@link StandbyCoordination.Plan#source}
    * @param options the options of the command; see {@link StandbyCoordination.Plan#options}
@@ -152,8 +158,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens and locks the directory, and creates it if necessary. If an earlier run has finished the
-   * directory, it is not locked, and only leftover temporary files are deleted.
+   * Opens and locks the directory, and creates it if necessary. If an earlier process has finished
+   * the directory, it is not locked, and only leftover temporary files are deleted.
    *
    * @param run the id of the {@link LocalRestore} that uses the directory, if any; see {@link
    *     Standby.Options#run}
@@ -201,8 +207,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the path at which a {@link LocalRestore} whose first directory is {@code path} stores
-   * its {@link StandbyCoordination} objects. {@link #publish} deletes those objects.
+   * Returns the subdirectory in which a {@link LocalRestore} stores the state that its directories
+   * share (see {@link StandbyCoordination}). {@link #publish} deletes that subdirectory.
+   *
+   * @param path the first directory of the local restore
    */
   static Path coordinationIn(Path path) {
     return path.resolve(DataDirectory.UNFINISHED_RESTORE).resolve(COORDINATION);
@@ -212,7 +220,7 @@ final class StandbyDirectory implements AutoCloseable {
    * Returns the id of the unfinished {@link LocalRestore} whose first directory is {@code path}, or
    * empty if there is no such restore.
    *
-   * @param coordination the objects that are stored at {@link #coordinationIn} for this directory
+   * @param coordination gives access to the shared state that is stored at {@link #coordinationIn}
    * @throws BackupException if a restore has already finished the directory
    */
   static Optional<String> runIn(Path path, StandbyCoordination coordination) {
@@ -227,9 +235,9 @@ final class StandbyDirectory implements AutoCloseable {
         // A crash interrupted the final cleanup. Repeating the same command completes it.
         return mark;
       }
-      // The directory is finished, and its restore's plan has already been deleted from
-      // coordination/, so no command can resume that restore. Delete any leftover temporary files,
-      // because they would prevent the node from starting.
+      // The directory is finished, and the plan (the description of what to restore) has already
+      // been deleted from coordination/, so no command can resume that restore. Delete any leftover
+      // temporary files, because they would prevent the node from starting.
       deleteStaged(path);
       throw new BackupException(BackupException.Reason.REFUSED, "[" + path + "] " + RESTORED);
     } catch (IOException e) {
@@ -269,7 +277,7 @@ final class StandbyDirectory implements AutoCloseable {
 
   /**
    * Throws unless the directory is empty and separate from the archive. The lock file and a
-   * partially written note are allowed, because an earlier run may have crashed just before it
+   * partially written note are allowed, because an earlier process may have crashed just before it
    * stored its first note.
    */
   private static void requireEmpty(Path path, ObjectStore archive) throws IOException {
@@ -302,8 +310,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns true if an earlier run has finished this directory. In that case, the directory must
-   * not be changed, and {@link #takeover} and {@link #restored} describe how it was finished.
+   * Returns true if an earlier process has finished this directory. In that case, the directory
+   * must not be changed, and {@link #takeover} and {@link #restored} describe how it was finished.
    */
   boolean isFinished() {
     return isFinished;
@@ -495,10 +503,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Prepares a directory whose node joins the new cluster later, instead of being one of the nodes
-   * with which that cluster starts. The directory receives a new id and the cluster's placement
-   * table (which assigns replicas to data directories), but no peers. With that table, its node can
-   * only join the new cluster, and cannot bootstrap a separate cluster with an empty event store.
+   * Prepares a directory whose node is not one of the first nodes of the new cluster, but joins it
+   * later. The directory receives a new id and the cluster's placement table (which assigns
+   * replicas to data directories), but no peers. Because the node has that table, it can only join
+   * the new cluster. It cannot bootstrap a separate cluster with an empty event store.
    */
   void prepareWithoutData(NewCluster cluster) {
     var other = Note.first(note.run());
@@ -522,8 +530,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Records the promotion that finishes this directory, so that a later run can check whether the
-   * promotion has become void. Call this method before {@link #publish}.
+   * Records the promotion that finishes this directory, so that a later process can check whether
+   * the promotion has become void. Call this method before {@link #publish}.
    */
   void saveTakeover(ArchivedStops.Takeover takeover) {
     onDisk(() -> takeoverFile().write(takeover));
@@ -586,7 +594,8 @@ final class StandbyDirectory implements AutoCloseable {
   void discard() {
     onDisk(
         () -> {
-          // Delete the note first, so that a later run cannot resume from partially deleted files.
+          // Delete the note first, so that a later process cannot resume from partially deleted
+          // files.
           Files.deleteIfExists(noteFile.file().path());
           DataDirectory.sync(staged);
           close();

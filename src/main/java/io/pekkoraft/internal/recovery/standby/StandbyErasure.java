@@ -133,15 +133,19 @@ final class StandbyErasure {
 
   /**
    * Returns true if a database must be rewritten now, which is normally the case when the age of
-   * its erasure mark has reached half of the deadline.
+   * its erasure mark has reached half of the deadline. Until then, deletions accumulate and share
+   * one rewrite. The other half of the deadline remains for the rewrite itself.
    *
    * <p>In two cases, a mark can be due as soon as it appears. First, the cluster may retain deleted
    * events until the projections have read them, and remove their keys only then. The mark then has
    * the time of the original deletion, which may already be half of the deadline ago. Second, a
    * mark that is more than {@link #CLOCK_SKEW} in the future has an unknown age, and is due
-   * immediately. To prevent such marks from causing continuous rewrites, the rewrites of a database
-   * start at least one eighth of the deadline apart. This spacing does not apply once the age of
-   * the mark has reached five eighths of the deadline.
+   * immediately.
+   *
+   * <p>To prevent such marks from causing continuous rewrites, the rewrites of a database start at
+   * least one eighth of the deadline apart. So that the deadline can still be met, this spacing
+   * delays a mark at most until its age is five eighths of the deadline (the usual half plus one
+   * eighth).
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -24,15 +24,16 @@ import java.util.stream.Stream;
  * archive. The archive is the continuous backup, which consists of base backups and of segments
  * with the later writes. A cut is the state of the event store at one position in the archive. A
  * standby keeps restoring the archive until an operator <em>promotes</em> it to a new cluster that
- * replaces the archived cluster.
+ * replaces the archived cluster. An ordinary <em>restore</em> also uses this class. It is a standby
+ * whose last cut is fixed from the start.
  *
  * <p>The node has up to two sets of databases, each a {@link StandbyData}. Normally, a step applies
- * the next segment to the <em>current</em> data. Sometimes the archive cannot continue the current
- * data, for example because the following writes were never archived or their segments have
- * expired. A base backup is then loaded as the <em>next</em> data. The current data is normally
- * kept until the next data has caught up, because loading a large base backup takes hours and the
- * archive may be lost in the meantime ({@link #discardIfOverdue} describes an exception). The
- * initial load works in the same way, except that there is no current data yet.
+ * the next segment to the <em>current</em> data. Sometimes the archive lacks the writes that follow
+ * the current data, for example because they were never archived or their segments have expired. A
+ * base backup is then loaded as the <em>next</em> data. The current data is normally kept until the
+ * next data has caught up, because loading a large base backup takes hours and the archive may be
+ * lost in the meantime ({@link #discardIfOverdue} describes an exception). The initial load works
+ * in the same way, except that there is no current data yet.
  *
  * <p>The methods block. This class is not thread-safe.
  */
@@ -52,8 +53,8 @@ final class StandbyReplay implements AutoCloseable {
   private final RestoreSource tail;
 
   /**
-   * The base backup and segment sizes that were planned for a restore with a fixed end, or empty
-   * for a standby that follows the archive.
+   * The plan of an ordinary restore: the base backup from which it starts, and the number of bytes
+   * to read, from which its progress is computed. Empty for a standby that follows the archive.
    */
   private final Optional<RestoreSource.Route> route;
 
@@ -234,8 +235,9 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Removes deleted data from the files when the deadline for that removal approaches; see {@link
-   * StandbyErasure}. This method opens all databases, but does not access the archive.
+   * Removes the records that the archived cluster has deleted from this node's database files, when
+   * the deadline for that removal approaches; see {@link StandbyErasure}. This method opens all
+   * databases, but does not access the archive.
    */
   void eraseIfDue() {
     if (next.isPresent()) {
@@ -245,14 +247,19 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Advances the removal of the data that {@code ctl erase} has removed from the files of the
-   * archived cluster. Only a rewrite of the files that starts after the deletions have been applied
-   * removes that data. The next data is not rewritten for this purpose until it has become the
-   * current data, because it cannot be promoted before then.
+   * Performs one step in repeating a {@code ctl erase} on this node. That command has made the
+   * archived cluster remove deleted records from its database files, and this node must remove them
+   * from its own files too.
+   *
+   * <p>The node must first apply the segments that contain the deletions, and then rewrite its
+   * files. A rewrite that started earlier may leave the records in place. The next data is not
+   * rewritten for this purpose until it has become the current data, because it cannot be promoted
+   * before then.
    *
    * @param segment the number of the newest archive segment at the time when {@code ctl erase} ran
-   * @param isFinal true if the data has reached the cut with which the new cluster starts
-   * @return true if the current data is consistent and no longer contains the erased data
+   * @param isFinal true if the current data has reached the cut with which the new cluster starts
+   * @return true if the current data is {@linkplain #consistent consistent} and no longer contains
+   *     the erased records
    */
   boolean erase(long segment, boolean isFinal) {
     var data = consistent().orElse(null);
@@ -278,9 +285,9 @@ final class StandbyReplay implements AutoCloseable {
 
   /**
    * Deletes {@code data} if its cut is older than the erasure deadline (the time within which
-   * deleted data must be removed from the files). This method is called for data that the archive
-   * cannot continue. Such data never receives later deletions, so it could contain data that must
-   * already have been erased.
+   * deleted records must be removed from the files). This method is called if the archive lacks the
+   * writes that follow {@code data}. Such data never receives later deletions, so it could contain
+   * records that must already have been erased.
    */
   private void discardIfOverdue(StandbyData data) {
     if (!erasure.isOverdue(data.cut().time())) {

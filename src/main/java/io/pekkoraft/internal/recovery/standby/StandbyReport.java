@@ -16,8 +16,8 @@ import java.util.SortedSet;
  * @param directory the id of the node's data directory
  * @param groups the numbers of the event groups (the Raft groups that store the event store's
  *     entities) that are assigned to the node
- * @param data the state with which the node could be promoted even if the archive were lost, or
- *     empty if the node has no complete state
+ * @param data describes the restored data with which the node could be promoted even if the archive
+ *     were lost. It is empty if the node has no complete data
  * @param offsetBound an upper bound for the offsets (positions in the order of all writes) that the
  *     archived cluster can have assigned in these groups by {@code time} plus {@link #SILENCE}. The
  *     new cluster assigns only higher offsets

@@ -9,10 +9,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Reports the status of one {@link Standby} node, both as lines in the node's terminal and as a
- * {@link StandbyReport} in the {@link StandbyCoordination}, where the operator's commands read it.
- * A change of state or a new problem is reported immediately. Routine progress is stored every 10
- * seconds and printed once a minute.
+ * Reports the status of one {@link Standby} node, which restores the backups of a cluster into a
+ * data directory so that it can replace a node of that cluster. The status is reported both as
+ * lines in the node's terminal and as a {@link StandbyReport} in the {@link StandbyCoordination},
+ * where the operator's commands read it. A change of state or a new problem is reported
+ * immediately. Routine progress is stored every 10 seconds and printed once a minute.
  */
 final class StandbyReporter {
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
@@ -48,7 +49,8 @@ final class StandbyReporter {
    * Prints and stores the report, each only if the report contains a significant change or the
    * respective interval has elapsed.
    *
-   * @param offsetBound computes {@link StandbyReport#offsetBound}. It is called only if the report
+   * @param offsetBound computes {@link StandbyReport#offsetBound}, an upper bound for the event
+   *     store offsets that the backed-up cluster can have assigned. It is called only if the report
    *     is stored, because it reads the databases
    */
   void report(StandbyReport report, LongSupplier offsetBound) {

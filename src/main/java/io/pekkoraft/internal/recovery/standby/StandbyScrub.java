@@ -28,8 +28,8 @@ final class StandbyScrub {
 
   /**
    * The time limit for the last pass, which runs while the standby is being promoted to a new
-   * cluster. The limit is short, because the pass delays the start of the new cluster, while the
-   * cluster that it replaces has normally stopped accepting writes already.
+   * cluster. The limit is short, because the pass delays the start of the new cluster, and the old
+   * cluster has normally stopped accepting writes by then.
    */
   private static final Duration LAST_PASS_LIMIT = Duration.ofSeconds(5);
 

@@ -13,8 +13,9 @@ import java.util.Optional;
 /**
  * The status of a standby, as {@code pekko-raft backup standby} prints it. A standby is a set of
  * nodes that continuously restore the archive (the continuous backup) of a cluster, so that they
- * can be promoted to replace that former cluster. The component names are also the field names of
- * the command's JSON output.
+ * can be promoted to replace that cluster. The archived cluster is called the <em>former
+ * cluster</em>, even before a promotion. The component names are also the field names of the
+ * command's JSON output.
  *
  * @param abandonment present if the former cluster was reopened for writes after the promotion.
  *     This standby then cannot be promoted again, and the text tells the operator what to do

@@ -5,9 +5,9 @@
  *
  * <p>Each future node runs a {@code Standby} for its own {@code StandbyDirectory}. The nodes never
  * communicate directly, but share a few stored objects through {@code StandbyCoordination}. A
- * {@code Promotion} records there the archive position and the ids with which the new cluster
- * starts. An ordinary restore is a standby whose end position is fixed from the start, and {@code
- * LocalRestore} runs such a standby for each of its directories in one process.
+ * {@code Promotion} records there the archive position at which the new cluster starts, and the
+ * layout of that cluster. An ordinary restore is a standby whose end position is fixed from the
+ * start, and {@code LocalRestore} runs such a standby for each of its directories in one process.
  *
  * <p>docs/internals/decisions/recovery.md explains the design.
  */

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Queues the requests of one {@link Workload} that this node sends to one event group (a Raft group
- * that stores a share of the event store's entities), and limits how many of them are in flight. A
- * {@link WriterClient} has one queue for each workload.
+ * Queues the requests of one {@link Workload} (a class of requests, such as small writes or
+ * queries) that this node sends to one event group, and limits how many of them are in flight. An
+ * event group is a Raft group that stores a share of the event store's entities. A {@link
+ * WriterClient} has one queue for each workload.
  *
  * <p>Requests are sent in <em>lists</em>. Several small writes share a list, whereas any other
  * request forms a list of its own. The <em>window</em> is the maximum number of lists and bytes in
@@ -52,8 +53,9 @@ final class CallQueue {
   private long bytesInFlight;
 
   /**
-   * True from a failed list until the client's next timer tick. No list is sent during this time,
-   * so that an overloaded leader does not immediately receive the same requests again.
+   * True if a list has ended with requests that must be sent again, and the client's timer has not
+   * ticked since. No list is sent during this time, so that an overloaded leader does not
+   * immediately receive the same requests again.
    */
   private boolean isPaused;
 

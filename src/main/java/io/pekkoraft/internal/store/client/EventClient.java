@@ -46,8 +46,9 @@ public interface EventClient {
    * message. The replica contains only committed changes, but it may be arbitrarily far behind the
    * leader.
    *
-   * @param request the request that selects the group and the reader threads. The request itself is
-   *     not executed
+   * @param request a request that is not executed. Its slice selects the group, and its {@link
+   *     EventRequest#workload} (a category such as queries or recoveries) selects the threads that
+   *     run {@code reader}
    * @param reader reads from the replica, and returns empty if the replica's data is not recent
    *     enough
    * @return the result of {@code reader}. It is also empty if this node runs no replica of the
@@ -71,13 +72,14 @@ public interface EventClient {
   }
 
   /**
-   * Asks the event groups for the committed entries that a projection has not yet processed, given
-   * its positions in the feeds that it reads. A feed is the sequence of entries of one query, such
-   * as the events with one tag. This method writes nothing.
+   * Asks the event groups which stored events or durable states a projection has not yet processed.
+   * A <em>feed</em> is the sequence of events or durable states that one query returns, such as the
+   * events with one tag. This method writes nothing.
    *
+   * @param positions how far the projection has processed each feed that it reads
    * @param upTo the highest offset (position in the order of all writes) to consider, or {@link
-   *     SourceBacklog#NOW} for all entries. A feed of durable states is always considered to its
-   *     end; see {@link SourceBacklog#targetOf}
+   *     SourceBacklog#NOW} for no limit. The limit does not apply to a feed of durable states,
+   *     because a state moves to a new offset with each change; see {@link SourceBacklog#targetOf}
    * @param mayBeStale true if a deposed leader may answer, so that the reads do not need a quorum
    */
   default CompletionStage<SourceBacklog> findBacklog(
@@ -95,9 +97,9 @@ public interface EventClient {
           open.stream()
               .filter(it -> it.feed().minSlice() <= last && first <= it.feed().maxSlice())
               .toList();
-      // For NOW, also ask the groups that store no slice of these feeds. The end offset of the
-      // result must cover all groups, because the caller may pass it as upTo in a later call for
-      // other feeds.
+      // For NOW, also ask the groups that store no slice of these feeds. The result contains the
+      // highest offset of the groups that were asked. That offset must cover all groups, because
+      // the caller may pass it as upTo in a later call for other feeds.
       if (!own.isEmpty() || upTo == SourceBacklog.NOW) {
         answers.add(ask(new FindBacklog(first, own, upTo, mayBeStale), timeout));
       }
@@ -117,8 +119,9 @@ public interface EventClient {
    * Sweeps (physically removes) those deleted events of a persistence id that all projections have
    * processed, and reports whether any deleted data remains.
    *
-   * @param expiredTo an offset (position in the order of all writes). Deletions that were made at
-   *     or before this offset are swept without waiting for projections
+   * @param expiredTo an offset (position in the order of all writes), or 0 for none. Events that
+   *     were deleted at or before this offset are swept without waiting for projections, which an
+   *     operator can request to force an erasure
    */
   default CompletionStage<Swept> sweep(String persistenceId, long expiredTo, Duration timeout) {
     return holds(/* mayBeStale= */ false, timeout)

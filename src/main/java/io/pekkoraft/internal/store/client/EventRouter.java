@@ -35,11 +35,16 @@ import org.jspecify.annotations.Nullable;
  * event group that stores the request's slice. An event group is a Raft group that stores the
  * entities of a range of Pekko's slices.
  *
- * <p>A node must not use the event groups while its Pekko Cluster is <em>unverified</em>, for
- * example because that cluster may belong to another event store than the node's own data (see
- * {@link Placement#isInUnverifiedCluster}). The router holds requests during that time. If the node
- * is {@linkplain Placement#refused rejected}, for example because it is configured with the wrong
- * number of event groups, all requests fail with the reason.
+ * <p>The replicated <em>placement table</em> records the nodes of an event store and where its
+ * groups run. A node's Pekko Cluster is <em>unverified</em> until two checks have passed. First,
+ * the node's table must have the same id as the cluster's table, or the node may have joined the
+ * cluster of another event store. Second, the table must record this node, or the other nodes might
+ * form a new cluster without waiting for it to stop. The router holds requests while the cluster is
+ * unverified (see {@link Placement#isInUnverifiedCluster}).
+ *
+ * <p>The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example
+ * because the node is configured with the wrong number of event groups. All requests then fail with
+ * the reason.
  */
 public final class EventRouter implements EventClient {
   /**
@@ -124,12 +129,12 @@ public final class EventRouter implements EventClient {
 
   /**
    * Returns true if the clients may send requests to the event groups. This requires a committed
-   * placement table, which records where the groups run, because until then nothing has confirmed
-   * the configured number of groups. It also requires that the verification of this node's Pekko
-   * Cluster (see the class comment) is not pending. Holding requests in {@link #held} is not enough
-   * for that, because the verification counts as pending only once this node has the placement
-   * table. A request that arrives earlier is passed to its {@link WriterClient} immediately, and
-   * waits there.
+   * placement table, because until then nothing has confirmed the configured number of groups.
+   *
+   * <p>This node's Pekko Cluster must also not be unverified. That check is repeated here because
+   * {@link #held} does not catch every request. The cluster counts as unverified only once this
+   * node has the placement table. A request that arrives earlier goes directly to its {@link
+   * WriterClient}, and waits there until this method returns true.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

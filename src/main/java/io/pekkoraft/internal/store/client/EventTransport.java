@@ -5,8 +5,8 @@ import io.pekkoraft.PeerId;
 /**
  * Delivers lists of requests to the writer of one event group (a Raft group that stores a share of
  * the entities). The writer is the actor that serves the group's requests on the leader's node.
- * {@link WriterClient} chooses the peer to try, and {@link WriterLink} is the production
- * implementation.
+ * {@link WriterClient} chooses the peer that it expects to be the leader, and {@link WriterLink} is
+ * the production implementation.
  */
 @FunctionalInterface
 public interface EventTransport {

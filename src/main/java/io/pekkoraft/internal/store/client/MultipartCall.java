@@ -17,12 +17,14 @@ import org.apache.pekko.util.ByteString;
  * parts, one at a time, so that other requests can use the connection between the parts. A small
  * request or reply is sent unchanged.
  *
- * <p>The client sends these messages for a large transfer:
+ * <p>The client sends the following messages for a large transfer. Each message starts with the
+ * byte {@link #MARK}. If a reply is large, the server first answers with {@code MARK id size},
+ * which contains a transfer id and the size of the reply in bytes.
  *
  * <pre>
  * MARK BEGIN size     starts a large request; the answer is a transfer id
- * MARK PUT id bytes   sends the next part; the last part is answered like a small request
- * MARK GET id         fetches the next part of a reply that was announced as MARK id size
+ * MARK PUT id bytes   sends the next part; the answer to the last part is the reply
+ * MARK GET id         fetches the next part of a large reply
  * </pre>
  *
  * @param link sends one message to the server, and returns the answer

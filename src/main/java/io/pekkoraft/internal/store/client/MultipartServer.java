@@ -24,7 +24,9 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the {@link MultipartCall}s of other nodes. It assembles large requests from their parts,
+ * Answers the {@link MultipartCall}s of other nodes. A request or reply is <em>large</em> if it
+ * exceeds {@link MultipartCall#PART_BYTES}. It then travels in <em>parts</em> of at most that size,
+ * which together form a <em>transfer</em>. This class assembles large requests from their parts,
  * hands out large replies in parts, and limits the memory that these requests and replies use.
  *
  * <p>A large call is admitted as long as any of that memory is free, even if the call needs more
@@ -58,13 +60,16 @@ final class MultipartServer {
 
   interface Handler {
     /**
-     * Executes a complete request, and returns the reply or its last part.
+     * Executes a complete request, and returns the reply. The server splits the returned bytes into
+     * parts if they are large.
      *
      * @param reserve reserves memory for a stored value of the given size in bytes, such as a
      *     snapshot that the reply will contain. The handler must call it before reading the value.
      *     It may throw {@link Overloaded} if the value is larger than one part and no memory is
      *     free
-     * @param earlierParts sends a small part of the reply ahead of the returned result
+     * @param earlierParts sends results that are ready early to the caller, ahead of the returned
+     *     reply, which then contains only the remaining results. These messages are not parts of a
+     *     transfer. They are never split, so they must be small
      */
     CompletionStage<ByteString> handle(
         byte[] request, LongConsumer reserve, Consumer<byte[]> earlierParts);

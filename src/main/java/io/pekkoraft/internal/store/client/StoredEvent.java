@@ -5,7 +5,11 @@ import java.util.Set;
 
 /** A serialized event with its metadata, as operator tools read it from the event store. */
 public interface StoredEvent extends StoredPayload {
-  /** Returns the persistence id of the event's entity, without the namespace. */
+  /**
+   * Returns the persistence id of the event's entity, as the application knows it. The id does not
+   * include the namespace prefix, with which the event store separates the data of different
+   * tenants.
+   */
   String persistenceId();
 
   /** Returns the sequence number of the event within its entity. Sequence numbers start at 1. */

@@ -235,9 +235,9 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
     }
 
     /**
-     * Gives the unanswered requests of the current attempt an unknown outcome, and fails the
-     * expired requests. The deadline of the list may pass just before the attempt's own timeout,
-     * which then has no further effect.
+     * Called when the deadline of the list has passed. The current attempt may still be pending,
+     * because its own timeout can fire slightly later. This method therefore gives the attempt's
+     * unanswered requests an unknown outcome, and then fails the expired requests.
      */
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {

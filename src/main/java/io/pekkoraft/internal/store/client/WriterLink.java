@@ -40,7 +40,7 @@ final class WriterLink implements EventTransport {
 
   /**
    * The executor that encodes and decodes large values. The calling threads also run the Raft
-   * peers, so this work would delay the peers there.
+   * peers, so doing this work on those threads would delay the peers.
    */
   private final Executor executor;
 

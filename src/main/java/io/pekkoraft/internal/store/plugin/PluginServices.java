@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The extension that holds everything the persistence plugins of one actor system share, such as
- * the client of the event store, the payload codec and the readers of queries. Each plugin accesses
- * these services through its {@link PluginStore}. This class is thread-safe.
+ * the client of the event store, the payload codec and the readers. A reader ({@link FeedReader})
+ * runs one query against the event store. Each plugin accesses these services through its {@link
+ * PluginStore}. This class is thread-safe.
  */
 public final class PluginServices implements Extension {
   private static final ExtensionKey<PluginServices> ID = new ExtensionKey<>(PluginServices::new);

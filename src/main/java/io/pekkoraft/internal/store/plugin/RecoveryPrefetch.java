@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecoveryPrefetch {
   /**
-   * The estimated size of an entry with an empty page, including the reference to its actor, in
-   * bytes.
+   * The estimated size of a {@link Prefetch} with an empty page, including the reference to its
+   * actor, in bytes.
    */
   private static final int OVERHEAD_BYTES = 1024;
 

@@ -10,14 +10,15 @@ import java.util.List;
  * journal waits for a quorum.
  *
  * <p>The sharding and work-pulling producers write several messages to their durable queue
- * concurrently, and send each message once the queue has answered its write. If such a producer
- * misses an answer and retries the write, the message can be lost. The queue answers a retry only
- * for the newest message, so the producer does not send the older messages. When the consumer
- * confirms the newest message, the queue then removes the older messages as well.
+ * concurrently, and send each message once the queue has answered its write. If an answer does not
+ * arrive in time and the producer retries the write, the message can be lost. The queue answers a
+ * retry only for the newest message, so the producer does not send the older messages. When the
+ * consumer confirms the newest message, the queue then removes the older messages as well.
  *
- * <p>A producer must therefore stop instead of retrying a write. It can also lose a message if it
- * keeps running after the journal has failed a write, so it must stop before the journal's timeout
- * expires. The restarted producer then delivers all stored messages.
+ * <p>A producer must therefore stop instead of retrying a write. If it is allowed only one attempt,
+ * it stops when its request timeout expires. It can also lose a message if it keeps running after
+ * the journal has failed a write, so the request timeout must expire before the journal's timeout.
+ * The restarted producer then delivers all stored messages.
  */
 public final class ReliableDeliveryCheck {
   public static final List<String> QUEUES =

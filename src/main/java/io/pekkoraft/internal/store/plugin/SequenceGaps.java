@@ -39,8 +39,8 @@ public final class SequenceGaps {
    * The gap of each individual actor, by persistence id and writer UUID. This map takes precedence
    * over {@link #gaps}, which has one gap for each persistence id. If a second actor with the same
    * id writes events into a gap, the gap is removed only from {@link #gaps}. The first actor's next
-   * write then still expects the old sequence number and fails, as it should, because that actor
-   * has not seen the second actor's events.
+   * write then still expects the last stored number from before the gap. That write fails, as it
+   * should, because the first actor has not seen the second actor's events.
    */
   private final Map<Writer, Gap> gapsOfWriters = latest();
 

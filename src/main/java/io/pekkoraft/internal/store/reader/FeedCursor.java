@@ -95,9 +95,9 @@ final class FeedCursor {
   private boolean isQueued;
 
   /**
-   * True if the node's {@link ReadBudget} made the cursor drop its buffer, and no fetch has been
-   * queued since. The cursor then does not read ahead, because the budget would only drop the
-   * buffers of another reader to make room.
+   * True if the node's {@link ReadBudget} (its memory limit for all buffers) made the cursor drop
+   * its buffer, and no fetch has been queued since. The cursor then does not read ahead, because
+   * another reader would have to drop its buffers to make room.
    */
   private boolean wasDropped;
 
@@ -131,9 +131,11 @@ final class FeedCursor {
     this.changedTo = group.lastOffset();
     // A deposed writer may return events that have since been deleted. That normally does not
     // matter to a projection, which receives deleted events anyway until it has processed them.
-    // However, a projection must not receive the events of an entity that an operator deleted as a
-    // whole at or before the offset removedTo. A projection that starts below that offset therefore
-    // must not read from a deposed writer, which may not know of that deletion.
+    // There is one exception: a new projection must not receive the events of an entity that an
+    // operator had deleted as a whole before the projection first started. The offset removedTo is
+    // the store's last offset at that time, or 0 if the projection ignores no entities. Below that
+    // offset, the cursor must not read from a deposed writer, which may not know of such a
+    // deletion.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -361,8 +363,8 @@ final class FeedCursor {
    * <p>The requested page starts at that offset and not at {@link #readTo}, because the cursor's
    * own fetch of the earlier entries may still be in flight. The group rejects the request if it
    * has lost the write at that offset, for example in a restore from a backup. If the group still
-   * has that write, it also has all earlier writes, so the cursor's own position needs no separate
-   * check.
+   * has that write, it also has all earlier writes, so the request need not include {@link
+   * #lastDelivered}.
    */
   FeedSubscription subscriptionAfter(long after) {
     // Request half of the allowed size. The writer keeps adding the pages of subscriptions to a
@@ -409,8 +411,8 @@ final class FeedCursor {
     var first = page.entries().isEmpty() ? page.readTo() : page.entries().get(0).offset();
     var skipsNothing = after <= readTo;
     var repeatsNothing = first > readTo && !isFetching;
-    // Reject a page from an outdated writer, because a deposed writer may be missing a deletion
-    // that this cursor must see.
+    // Reject the page if its writer did not know of the write at changedTo. That writer may be
+    // deposed, and may be missing a deletion that this cursor must see.
     var isRecent = page.end() >= changedTo;
     // The group has confirmed only that it has not lost the writes up to the start of the page (see
     // subscriptionAfter), so the cursor must not have delivered a later offset.

@@ -7,18 +7,21 @@ import java.util.List;
 
 /**
  * Describes what a {@link FeedReader} reads: which feeds, from which offset, and whether the reader
- * stops at the current end of the store. A feed is an ordered sequence of entries, such as all
- * events with one tag, and an offset is a position in the order of all writes to the event store.
+ * stops at the current end of the store. A feed is an ordered sequence of entries, such as events.
+ * It is identified by a kind (such as events by entity type), a name (such as the entity type
+ * {@code Cart}) and a range of slices. An offset is a position in the order of all writes to the
+ * event store.
  *
- * @param feeds the feeds to read, at least one. All feeds must have the same kind and the same
- *     slices but different names, so that no entry is in two feeds. The reader merges the feeds by
- *     offset
+ * @param feeds the feeds to read, at least one. The reader merges the feeds by offset. All feeds
+ *     must have the same kind and the same slices, and no entry may be in two feeds. For example, a
+ *     query may combine the events of several entity types, but not those of several tags, because
+ *     an event can have two tags
  * @param numbers the sequence numbers to read. Used only for the feed of a single persistence id
  * @param after the offset after which the reader starts (exclusive)
- * @param seen an offset that the consumer has received earlier, or 0. The reader fails if the
- *     offset comes from another cluster or belongs to a write that this store has lost, for example
- *     in a restore from a backup. An offset that a migration imported from another journal is
- *     always accepted
+ * @param seen an offset that the consumer has received earlier and that the reader validates, or 0.
+ *     The reader fails if the offset comes from another cluster or belongs to a write that this
+ *     store has lost, for example in a restore from a backup. An offset that a migration imported
+ *     from another journal is always accepted
  * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
  *     false if the reader completes after the entries that already exist
  */

@@ -120,15 +120,14 @@ public final class FeedReader {
 
   /**
    * True during a pause that the consumer has requested through {@link ReadPacing}. A paused reader
-   * does not need to be notified of new writes, and stops delivering once it has reached {@link
-   * #dueTo}.
+   * stops delivering once it has reached {@link #dueTo}. See {@link #pauseAfterReportOf}.
    */
   private boolean isPaused;
 
   /**
-   * The highest last offset among the first reports of new writes that the groups have sent during
-   * the current pause. The reader delivers the entries up to this offset even while it is paused;
-   * see {@link #pauseAfterReportOf}.
+   * The offset up to which the reader delivers entries even while it is paused. A group's first
+   * report of new writes during a pause raises this value to the group's last offset. Further
+   * reports from that group during the same pause do not. See {@link #pauseAfterReportOf}.
    */
   private long dueTo;
 
@@ -251,7 +250,8 @@ public final class FeedReader {
     }
     // Validate the offset that the consumer has seen. The fetch covers an empty range, so it
     // returns no entries, but it fails if the group that should have assigned the offset has no
-    // record of it, for example after a restore from a backup.
+    // record of it, for example after a restore from a backup. An offset that was imported from
+    // another journal cannot be validated in this way, because no group has assigned it.
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
@@ -308,9 +308,10 @@ public final class FeedReader {
 
   /**
    * Notifies this reader that a group has reported new writes or a new watermark. Every write
-   * causes such a notification for all readers of the affected feeds, so this method does nothing
-   * if the consumer is not waiting for entries, or if a queued fetch will advance the reader
-   * anyway.
+   * causes such a notification for all readers of the affected feeds, so this method avoids
+   * needless work. It does nothing if the consumer is not waiting for entries. It also does nothing
+   * if the fetch of the {@link #awaited} cursor is still queued behind other fetches, because the
+   * reply to that fetch will advance the reader anyway.
    */
   void wake() {
     if (demand != null && (awaited == null || !awaited.awaitsTurn())) {
@@ -324,7 +325,7 @@ public final class FeedReader {
       if (chunk.isEmpty()) {
         requestMore();
       } else {
-        // An entry that only lists a persistence id has no timestamp.
+        // The entries of a query that lists persistence ids have the timestamp 0.
         var written = chunk.get(0).timestamp();
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
         cursors.forEach(FeedCursor::readAhead);
@@ -349,10 +350,14 @@ public final class FeedReader {
   /**
    * Starts a pause after a group has reported new writes, if the consumer requests a pause.
    *
-   * <p>A report is a group's reply to the long poll of its {@link GroupWatch}. The first report
-   * from each group after a pause covers the writes that were made during that pause, which have
-   * already waited. The entries of that report are therefore delivered even if a report from
-   * another group has already started the next pause.
+   * <p>A report is a group's reply to the long poll of its {@link GroupWatch}. No new poll is sent
+   * while all live readers of the group on this node are paused, so the writes of a whole pause can
+   * arrive in one report.
+   *
+   * <p>For example, groups A and B both commit writes during a pause. When the pause ends, both are
+   * polled. A replies first, which starts the next pause, so B's reply arrives during that next
+   * pause. B's writes have already waited for one pause, and must not wait for another. The reader
+   * therefore delivers the entries of each group's first report even while it is paused.
    */
   void pauseAfterReportOf(GroupWatch group) {
     if (pacing.isPresent() && !isPaused && !hasEnded) {

@@ -140,8 +140,8 @@ final class GroupWatch {
   }
 
   /**
-   * Sends a watch unless one is already pending. Called when a reader resumes after a pause,
-   * because no watch is sent while all live readers are paused.
+   * Sends a watch unless one is already pending. Called when a reader's pause (see {@link
+   * #offerPause}) has ended, because no watch is sent while all live readers are paused.
    */
   void resume() {
     if (!isAwaitingWrite) {
@@ -150,9 +150,13 @@ final class GroupWatch {
   }
 
   /**
-   * Gives every live reader the opportunity to pause (see {@link ReadPacing}), including the
-   * readers whose feeds have not changed. One watch serves all live readers, so pausing saves
-   * requests only if all of them pause.
+   * Lets the consumer of each live reader decide whether the reader pauses (see {@link
+   * ReadPacing}). A consumer pauses its reader in order to read the new entries of that period
+   * together afterward, instead of causing a request for each write. Such a pause is unrelated to
+   * {@link #PAUSE}.
+   *
+   * <p>The readers whose feeds have not changed are included. One watch serves all live readers, so
+   * pausing saves requests only if all of them pause.
    */
   private void offerPause() {
     List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));
@@ -229,9 +233,12 @@ final class GroupWatch {
   }
 
   /**
-   * Asks the group to raise its watermark to at least {@code offset}. The reader is woken after the
-   * next response from the group, even if the watermark is still below {@code offset} at that
-   * point.
+   * Asks the group to raise its watermark to at least {@code offset}. A reader delivers the entries
+   * of all groups in offset order, so before it delivers an entry it must know that this group will
+   * commit no earlier write.
+   *
+   * <p>The reader is woken after the next response from the group, even if the watermark is still
+   * below {@code offset} at that point.
    */
   void raiseWatermark(long offset, FeedReader reader) {
     awaitingWatermark.add(reader);
@@ -304,8 +311,10 @@ final class GroupWatch {
     }
     for (var reader : woken) {
       if (refilled.contains(reader)) {
-        // Advance the reader even if its consumer is not waiting. The new page uses memory, and
-        // advancing makes the ReadBudget drop buffers if its limit is exceeded.
+        // Both calls let the reader deliver its entries, but wake() does nothing if the reader's
+        // consumer is not waiting. This reader has received a page, which uses memory. Only
+        // advance() always makes the ReadBudget check its memory limit and drop buffers if
+        // necessary.
         reader.advance();
       } else {
         reader.wake();

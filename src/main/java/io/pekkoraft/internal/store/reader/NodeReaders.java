@@ -23,10 +23,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the {@link FeedReader}s that run the event store queries of one node, and holds what these
- * readers share: one {@link GroupWatch} for each event group (a Raft group that stores a share of
- * the entities), which keeps a long poll (a <em>watch</em>) for new writes pending, and one {@link
- * ReadBudget} for their memory. Because of this sharing, an idle query causes no requests of its
- * own, and the memory for fetched entries stays bounded.
+ * readers share. A reader delivers <em>entries</em>, each of which is an event, the latest change
+ * of a durable state, or a persistence id.
+ *
+ * <p>The readers share one {@link GroupWatch} for each event group (a Raft group that stores a
+ * share of the entities). It keeps a long poll (a <em>watch</em>) for new writes pending, so that
+ * an idle query causes no requests of its own. The readers also share one {@link ReadBudget}, which
+ * bounds the memory for fetched entries.
  *
  * <p>All work runs as tasks of one {@link ReaderHost}, one task at a time, so the readers need no
  * locks. The public methods are thread-safe.
@@ -35,10 +38,10 @@ public final class NodeReaders {
   private static final Logger LOG = LoggerFactory.getLogger(NodeReaders.class);
 
   /**
-   * The number of concurrent fetches (requests for a page of entries) that is divided among the
-   * event groups, although each group is allowed at least {@link #MIN_FETCHES_PER_GROUP}. Each
-   * group has its own share so that a group without a quorum cannot block the fetches from the
-   * other groups.
+   * The limit on concurrent fetches (requests for a page of entries) for all event groups together.
+   * Each group has its own share of the limit, so that a group without a quorum cannot block the
+   * fetches from the other groups. A share is at least {@link #MIN_FETCHES_PER_GROUP}, so the total
+   * can exceed the limit.
    */
   private static final int MAX_FETCHES = 16;
 
@@ -112,15 +115,16 @@ public final class NodeReaders {
    * Opens a reader for a projection. Unlike an ordinary reader, it also delivers deleted events
    * that the store has retained because a projection has not processed them yet.
    *
-   * @param removedTo an offset for each feed (such as one tag) that the query reads. The reader
-   *     omits the events of an entity if an operator deleted the whole entity at or before that
-   *     offset, and reports no gap for them (see {@link
-   *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}). The offset is 0 for a feed that
-   *     is not in the map
-   * @param onGap called when the reader finds a gap, which means that deleted events were
-   *     physically removed from the store before the reader read them. The reader delivers no
-   *     further entry until the returned stage completes, and fails if the stage fails. The
-   *     callback must not block
+   * <p>If deleted events were physically removed from the store before the reader read them, the
+   * reader has found a <em>gap</em>.
+   *
+   * @param removedTo lets the projection ignore the entities that an operator deleted before the
+   *     projection started. For each feed (such as one tag) that the query reads, the value is the
+   *     store's last offset at that start. If an operator deleted a whole entity at or before this
+   *     offset, the reader omits the entity's events, and reports no gap for them. No entity is
+   *     ignored in a feed that is not in the map
+   * @param onGap called when the reader finds a gap. The reader delivers no further entry until the
+   *     returned stage completes, and fails if the stage fails. The callback must not block
    */
   public FeedReader openForProjection(
       FeedQuery query,

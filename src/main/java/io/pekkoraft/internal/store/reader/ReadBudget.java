@@ -5,9 +5,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the memory that the {@link FeedReader}s of a node use. Half of the budget is for the
- * fetches in flight, and the other half is for entries that have been read ahead and are waiting
- * for their consumer.
+ * Limits the memory that the {@link FeedReader}s of a node use. A reader runs one query against the
+ * event store, such as the query for all events with a tag. It fetches the results (its
+ * <em>entries</em>) in pages, and delivers them to the query's consumer. Half of the budget is for
+ * the fetches in flight, and the other half is for entries that have been read ahead and are
+ * waiting for their consumer.
  *
  * <p>The entries that have been read ahead are treated as a cache. When they exceed their half, the
  * readers that have been inactive for the longest time drop their entries and fetch them again
@@ -45,8 +47,8 @@ final class ReadBudget {
    * Returns the size limit, in bytes, of a chunk of entries that a consumer receives at a time,
    * given the number of open readers. Each consumer may hold a chunk, and a delivered chunk no
    * longer counts toward the budget. To limit this uncounted memory, chunks shrink as the number of
-   * readers grows. With few readers the chunks are large, because each chunk is a separate task of
-   * the {@link ReaderHost}, which has to wait for a thread that also serves writes.
+   * readers grows. With few readers, large chunks are faster: each chunk is a separate task of the
+   * {@link ReaderHost}, and each task must wait for a thread that also serves writes.
    */
   long chunkBytes(int readers) {
     return Math.max(MIN_CHUNK_BYTES, Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / 8 / readers));
@@ -76,9 +78,9 @@ final class ReadBudget {
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    // The response to a watch (the node's long poll for new writes) fills the buffers of several
-    // readers at once. Any of these readers that is not yet in holders calls this method next, so
-    // the budget can remain exceeded until the last reader has done so.
+    // The budget can still be exceeded when holders is empty. One response to the node's long poll
+    // for new writes fills the buffers of several readers, and some of them may not be in holders
+    // yet. The excess is temporary, because each of these readers calls this method next.
     while (bufferedBytes > maxBufferedBytes && !holders.isEmpty()) {
       evict(holders.iterator().next());
     }

@@ -4,10 +4,10 @@ import java.util.List;
 
 /**
  * A position in the sequence of batches that an event group (a Raft group that stores a share of
- * the entities) has accepted. A batch is an atomic set of puts and deletes. The position includes a
- * running hash, so it identifies the whole history up to the batch and not just the batch's number.
- * Replica copies, backups and the archive (the continuous backup) use positions to check that
- * further batches continue the data that they already have.
+ * the entities) has applied to its data. A batch is an atomic set of puts and deletes. The position
+ * includes a running hash, so it identifies the whole history up to the batch and not just the
+ * batch's number. Replica copies, backups and the archive (the continuous backup) use positions to
+ * check that further batches continue the data that they already have.
  *
  * @param group the numeric value of the group's id
  * @param batch the number of the last included batch, or 0 before the first batch

@@ -7,11 +7,11 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Holds the batches that the peer of a {@link Replica} has applied, but that have not yet been
- * written to the replica's database. A batch is an atomic set of puts and deletes that the group
- * has committed through Raft. The queue lets the peer apply batches without waiting for the disk.
- * While the queue is full, the peer pauses, which bounds the memory for the batches. This class is
- * thread-safe.
+ * Holds the batches that have been applied from the Raft log, but have not yet been written to the
+ * database of a {@link Replica}. A batch is an atomic set of puts and deletes that a Raft group has
+ * committed. The queue lets the replica's peer (its member of the Raft group) apply batches without
+ * waiting for the disk. While the queue is full, the peer pauses, which bounds the memory for the
+ * batches. This class is thread-safe.
  */
 final class BatchQueue {
   /** The approximate number of heap bytes that a queued batch uses in addition to its mutations. */
@@ -25,8 +25,8 @@ final class BatchQueue {
   /**
    * A batch that is waiting to be written.
    *
-   * @param source the object that connects the peer that applied the batch to its replica
-   * @param fence the group's {@link Fence} (its Raft state) after the batch, which contains the
+   * @param source the peer's connection to the replica, through which the batch was added
+   * @param fence the state of the group's state machine after the batch. This state contains the
    *     batch's number
    */
   record Queued(ReplicaBinding source, Fence fence, Mutations mutations) {}

@@ -63,9 +63,9 @@ final class BatchRetention {
       checkpoints.stopRetaining();
       return true;
     }
-    // The size of the backlog shows how far the archive is behind only if none of its batches has
-    // been archived yet. Archived batches are retained only for a checkpoint, and must not count
-    // against the archive's limit.
+    // The backlog may also contain archived batches, which are retained only for a checkpoint and
+    // must not count against the archive's limit. Its size is therefore compared with that limit
+    // only if it contains no archived batch.
     var isAllUnarchived = backlog.bytes() > 0 && !backlog.hasAnyThrough(archivedThrough);
     if (isAllUnarchived && backlog.bytes() > limits.archiveBytes()) {
       archivedThrough = lastBatch;

@@ -27,11 +27,19 @@ import java.util.regex.Pattern;
  * file</em>, which stays until an erasure pass (one run of the erasure over all files of the node)
  * has completed.
  *
- * <p>A marker file is empty, so that it can be created even on a full disk. Its name contains the
- * three values of a {@link PendingErasure}, for example {@code
- * DROPPED_1798900000000_1798990000000_true}.
+ * <p>A marker file is empty, so that it can be created even on a full disk. Its name, for example
+ * {@code DROPPED_1798900000000_1798990000000_true}, contains the three values of a {@link
+ * PendingErasure}:
  *
- * <p>This class is thread-safe, because it keeps its state in these files. The methods block.
+ * <ol>
+ *   <li>The earlier of two times, in milliseconds since 1970: the creation of the file, and the
+ *       database's oldest deletion that has not been erased, if any.
+ *   <li>The later of these two times. A time in the future shows that a clock was wrong or not
+ *       trusted.
+ *   <li>Whether the database may not have applied all deletions of its group.
+ * </ol>
+ *
+ * This class is thread-safe, because it keeps its state in these files. The methods block.
  */
 public final class DroppedReplicas {
   private static final Pattern NAME = Pattern.compile("DROPPED_(-?\\d+)_(-?\\d+)_(true|false)");

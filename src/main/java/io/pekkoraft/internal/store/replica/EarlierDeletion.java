@@ -9,12 +9,13 @@ import java.time.Duration;
  *
  * <p>The bytes of deleted data must be erased from the files within a deadline that counts from the
  * deletion. Deleted events may be retained until a projection has processed them, however, so that
- * their keys are removed only by a later batch. That batch also deletes a key that contains the age
- * of the original deletion, and {@link ErasureMark} backdates the pending erasure by this age. The
- * key itself is never stored. Its format is:
+ * their keys are removed only by a later batch. To pass on the age of the original deletion, that
+ * batch also contains a delete of the special key. This delete changes no data, because the special
+ * key is never stored. {@link ErasureMark} reads the age from the key, and backdates the pending
+ * erasure by this age. The format of the key is:
  *
  * <pre>
- *   a, slice (2 bytes), age in milliseconds (8 bytes)
+ *   the letter 'a', Pekko's slice of the persistence id (2 bytes), age in milliseconds (8 bytes)
  * </pre>
  */
 public final class EarlierDeletion {

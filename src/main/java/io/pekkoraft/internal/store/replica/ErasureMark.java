@@ -7,8 +7,9 @@ import java.util.Optional;
 
 /**
  * Tracks the <em>erasure mark</em> of a database: the time of the oldest deletion whose data may
- * still be in the database's files. Deleting a key only hides its value, so the node uses the mark
- * to schedule an erasure, which rewrites the files, before the deadline for that deletion.
+ * still be in the database's files. Deleting a key only hides its value, but deleted data must be
+ * gone from the files by a deadline ({@code event-store.erase-within} after the deletion). The node
+ * uses the mark to schedule an <em>erasure</em>, which rewrites the files, before that deadline.
  *
  * <p>The mark is stored in the {@link StoredReplica} record, atomically with the deletion. It
  * therefore survives a crash, and a copy of the files inherits it. This class is not thread-safe.
@@ -42,9 +43,13 @@ final class ErasureMark {
   }
 
   /**
-   * Records that a batch deletes a key. The first deletion sets the mark. Later deletions leave the
-   * mark unchanged, except that the key of an {@link EarlierDeletion} can move it to an earlier
-   * time.
+   * Records that a batch deletes a key. The first deletion sets the mark, and later deletions
+   * normally leave it unchanged.
+   *
+   * <p>A <em>backdated</em> deletion can move the mark to an earlier time. The keys of deleted
+   * events may be kept until a projection has processed the events, but the deadline counts from
+   * the original deletion. The batch that finally removes these keys therefore also deletes a
+   * special key that encodes the age of the original deletion (see {@link EarlierDeletion}).
    */
   void deleting(byte[] key, Mutations batch) {
     var age = EarlierDeletion.ageIn(key);

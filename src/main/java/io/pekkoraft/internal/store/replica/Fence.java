@@ -65,9 +65,10 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
 
   /**
    * Returns the initial fence of a new Raft group that takes over the data of a group that lost its
-   * quorum. The new fence skips all epochs that writers of the lost group may have used. {@link
-   * #lastBatchOf} is therefore empty for those epochs, so such a writer cannot mistake a batch of
-   * the new group for one of its own.
+   * quorum. Writers of the lost group may have used later epochs than this fence knows of, so the
+   * new fence skips a generous number of epochs. {@link #lastBatchOf} is therefore empty for the
+   * epochs of those writers, so such a writer cannot mistake a batch of the new group for one of
+   * its own.
    */
   Fence inNewGroup() {
     return new Fence(epoch + SKIPPED_EPOCHS, lastBatch, digest, List.of());

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * deleted data from all files of the node) must not overlook any checkpoint. Files are created and
  * deleted while writes continue, so a checkpoint is registered here before its first file is
  * created, and stays registered until its last file has been deleted. An <em>ended</em> checkpoint
- * can no longer be read and is waiting for the deletion of its files.
+ * is marked for deletion: it can no longer be read, but its files may still exist.
  *
  * <p>This class is thread-safe. Its monitor guards only the fields, and is never held during I/O.
  */
@@ -98,7 +98,7 @@ final class HeldCheckpoints {
     live.persist(StorageEngine::flush);
     files.createDirectory(path);
     var linked = live.inspect(it -> it.checkpoint(path)).orElseThrow(() -> gone(id));
-    // Read the position from the checkpoint's own files, because the flush may have included
+    // Read the checkpoint's last batch from its own files, because the flush may have included
     // batches that were stored after the checkpoint was registered.
     var record = live.recordIn(files, path);
     var named = record.lastBatch() == 0 ? record.at(groupId, record.fence()) : record;

@@ -21,8 +21,8 @@ import java.util.function.LongSupplier;
  * space and delays its erasure. Each handle therefore has a lease, and is closed if it is not used
  * before the lease expires. This class is thread-safe.
  *
- * @param <V> the type of the handles, such as {@link PinnedHandle} or an action that resumes a
- *     paused writer (the actor that proposes a group's writes)
+ * @param <V> the type of the handles, such as {@link PinnedHandle}. A handle can also stand for a
+ *     pause of a group's writes, in which case closing the handle resumes the writes
  */
 public final class HeldHandles<V> {
   private final Duration lease;

@@ -15,7 +15,8 @@ import java.util.function.Function;
  * <p>This class decides which exceptions are fatal for the database. A failed write, flush or
  * compaction is fatal because writes may have been lost, and so is corrupt data. Such an exception
  * fails the {@link FailureLatch}, which stops the replica's Raft peer. Other failures, such as an
- * I/O error during a read, leave the database open.
+ * I/O error during a read, leave the database open. A failed read through a {@link #handle} still
+ * stops the peer.
  *
  * <p>This class is thread-safe, but only a thread that holds the replica's lock may use {@link
  * #database}.
@@ -60,8 +61,10 @@ final class LiveDatabase {
   }
 
   /**
-   * Opens a read handle. If a read through the handle fails, the peer that is connected through
-   * {@code source} is stopped, unless the database has been retired.
+   * Opens a read handle. If a read through the handle fails, the replica's Raft peer is stopped,
+   * unless the database has been retired.
+   *
+   * @param source the connection between the replica and its running Raft peer
    */
   ReplicaHandle handle(ReplicaBinding source) {
     return new ReplicaHandle(database.engine(), number, cause -> failRead(source, cause));

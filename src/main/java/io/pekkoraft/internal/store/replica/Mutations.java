@@ -153,7 +153,10 @@ public record Mutations(Bytes bytes) {
     return valueLength == WRITE_MARKER ? WriteMarker.BYTES - OVERHEAD : Math.max(0, valueLength);
   }
 
-  /** Returns the write markers of the writes that end in these mutations, in ascending order. */
+  /**
+   * Returns the write markers in these mutations, in ascending order. A large write may span
+   * several batches, and only the last of these batches contains its marker.
+   */
   public List<WriteMarker> writeMarkers() {
     return List.copyOf(writeMarkersByEnd().values());
   }

@@ -62,8 +62,10 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Returns the fence (the Raft state) with which every restored replica of a new group starts. All
-   * restored data counts as the group's first batch (a numbered, atomic set of puts and deletes).
+   * Returns the state with which the Raft state machine of every restored replica of a new group
+   * starts. This state, a {@link Fence}, includes the number of the last batch (an atomic set of
+   * puts and deletes) and a running hash of all batches. All restored data counts as batch 1, and
+   * the group id serves as the initial hash.
    */
   public static Fence fenceOf(GroupId group) {
     return new Fence(0, 1, group.value(), List.of());
@@ -150,8 +152,9 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Rewrites the database's files without the data that has been deleted so far, and then updates
-   * the {@link ErasureMark} so that it covers only later deletions.
+   * Rewrites the database's files without the data that has been deleted so far. It then updates
+   * the {@link ErasureMark}, which is the time of the oldest deletion whose data may still be in
+   * the files.
    *
    * <p>This method takes a long time, but other threads can continue to write. A call to {@link
    * #close} aborts it with an exception. Only one call may run at a time.

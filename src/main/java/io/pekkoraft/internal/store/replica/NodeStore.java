@@ -236,10 +236,13 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Estimates the work of one full pass of the scrub, in the bytes that count toward the scrub's
-   * rate limit. For each local replica, the estimate includes the size of its files, whose
-   * checksums are verified, and {@code compared} times the cost of reading its data for the
-   * comparison with the group's other replicas. That cost is the uncompressed size, plus {@link
-   * PinnedHandle#KEY_COST} for each key. This method blocks.
+   * limit on this node's read rate. This method blocks.
+   *
+   * <p>The scrub checks each local replica in two ways. First, it verifies the checksums of the
+   * replica's files, which costs their size. Second, it compares the replica's data with the
+   * group's replicas on other nodes, which costs the uncompressed size plus {@link
+   * PinnedHandle#KEY_COST} for each key. The second cost is counted {@code compared} times, because
+   * the other nodes run their own comparisons, and may each ask this node to read the same data.
    *
    * @param compared the number of replicas in a group, including the local replica
    */
@@ -277,9 +280,11 @@ public final class NodeStore implements Extension, AutoCloseable {
    * Durably replaces the saved position of the scrub, from which the scrub resumes after a restart.
    * This method blocks.
    *
-   * <p>A position can contain a key that has since been deleted, and the erasure removes such a key
-   * from the disk by saving the position again. The old position is therefore deleted even if the
-   * new position cannot be written, for example because the disk is full.
+   * <p>A position contains database keys, whose data may later be deleted. To remove such a key
+   * from the disk, the erasure makes the scrub save a new position that contains only existing
+   * keys. The old position must therefore not survive this call. If the new position cannot be
+   * written, for example because the disk is full, this method deletes the old position and returns
+   * normally.
    */
   public void saveScrubPosition(byte[] content) {
     try {
@@ -311,8 +316,11 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Returns the total size, in bytes, of the batches that the replicas retain for the archive (the
-   * continuous backup) and for {@link Checkpoint}s, whose receivers need the later batches to catch
-   * up. See {@link RetainedBatches}. This method does not block.
+   * continuous backup) and for {@link Checkpoint}s. This method does not block.
+   *
+   * <p>A checkpoint consists of a replica's files as of one batch, and is the source for a backup
+   * or for copying the replica to another node. Whoever reads these files needs the later batches
+   * to catch up. See {@link RetainedBatches}.
    */
   public long retainedBytes() {
     return replicas.values().stream().mapToLong(Replica::retainedBytes).sum();
@@ -390,7 +398,10 @@ public final class NodeStore implements Extension, AutoCloseable {
     replicas.values().forEach(replica -> replica.releaseArchived(archived));
   }
 
-  /** Durably deletes the data of a replica whose peer has stopped. This method blocks. */
+  /**
+   * Durably deletes the data of a replica whose peer has stopped. Despite its name, this method is
+   * not the erasure job that the class comment describes. This method blocks.
+   */
   public void erase(String group, PeerId peer) {
     replica(group, peer).erase();
   }

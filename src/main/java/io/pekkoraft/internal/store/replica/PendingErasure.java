@@ -9,9 +9,9 @@ import java.util.List;
  * its value, so the node must rewrite its files within a deadline (an <em>erasure</em>). The node
  * uses this summary to decide when the next erasure is due.
  *
- * <p>The summary combines the {@link ErasureMark} of each replica, which is the time of its oldest
- * deletion that has not been erased, with the marker files of {@link DroppedReplicas}, which record
- * such times for data outside the replicas' current databases.
+ * <p>The summary has two sources. The {@link ErasureMark} of each replica is the time of its oldest
+ * deletion that has not been erased. The marker files of {@link DroppedReplicas} record such times
+ * for data that is not in a replica's current database, such as the remains of a removed replica.
  *
  * @param since the time of the oldest known deletion that has not been erased
  * @param latestMark the latest time in any of the combined erasure marks and marker files. If this
@@ -19,7 +19,7 @@ import java.util.List;
  *     deletion is unknown
  * @param hasDroppedReplica true if the node has stopped using a database that may not have applied
  *     all deletions of its group, for example because the replica was removed or replaced by a copy
- *     from another node. The node's files may then contain data that the group deleted before
+ *     from another node. The times of those deletions are unknown, so they may be earlier than
  *     {@code since}
  */
 public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {

@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PinnedHandle implements AutoCloseable {
   /**
-   * The size limit of a page, in bytes. The last value of a page may exceed the limit, so the limit
-   * is low enough for the page to fit in the smallest allowed {@code max-frame-size} even then.
+   * The size limit of a page, in bytes, which bounds the memory that one read needs. The last value
+   * of a page may exceed the limit.
    */
   public static final int PAGE_BYTES = 256 << 10;
 
@@ -106,7 +106,9 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Returns the number of the database that this handle reads. See {@link Replica#databaseNumber}.
+   * Returns the number that identifies the storage engine database that this handle reads. A
+   * replica's number changes when its database is replaced, for example by a copy from another
+   * node.
    */
   public long databaseNumber() {
     return handle.databaseNumber();
@@ -139,8 +141,8 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Returns the greatest key below {@code key} that existed when this handle was opened, or zero
-   * bytes if there was no such key. This method blocks.
+   * Returns the greatest key below {@code key} that existed when this handle was opened, or {@link
+   * Bytes#EMPTY} if there was no such key. This method blocks.
    */
   public Bytes lastKeyBefore(byte[] key) {
     var found = new ArrayList<Bytes>();

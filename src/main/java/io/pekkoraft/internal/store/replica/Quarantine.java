@@ -212,10 +212,10 @@ public final class Quarantine {
   }
 
   /**
-   * Throws a {@link StoreException} if the quarantine contains a database of the given replica.
-   * This check prevents a loss-of-quorum recovery, in which an operator lets a group continue from
-   * one surviving replica, from starting with this replica's empty database while the last copy of
-   * the group's data may be in the quarantine.
+   * Throws a {@link StoreException} if the quarantine contains a database of the given replica. In
+   * a loss-of-quorum recovery, an operator lets a group continue from one surviving replica. This
+   * check prevents the group from continuing from this replica's empty database while the last copy
+   * of the group's data may be in the quarantine.
    */
   void requireEmpty(String group, PeerId peer) {
     var names = entriesOf(group, peer).stream().map(Entry::name).toList();

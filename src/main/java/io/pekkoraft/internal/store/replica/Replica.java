@@ -40,6 +40,10 @@ import java.util.function.Supplier;
  * the queued batches, such as a reader, stores them itself instead of waiting. For this reason the
  * class uses a lock and is not an actor.
  *
+ * <p><b>Retained batches.</b> Normally the database keeps only the data that results from a batch.
+ * It also keeps (<em>retains</em>) the batch itself while the archive (the continuous backup) or
+ * the receiver of a checkpoint still needs that batch.
+ *
  * <p><b>Failures.</b> A failed write is treated like a crash: the peer stops, and the next use
  * reopens the database. If the database is damaged, it is then moved to the {@link Quarantine}. The
  * other replicas of the node are not affected.
@@ -105,7 +109,9 @@ public final class Replica implements ReplicaStore {
    *
    * @param onDropped records that the node's files must later be cleared of deleted data, because a
    *     database is being discarded or quarantined, or because a copy from another node is
-   *     starting. See {@link DroppedReplicas#add}
+   *     starting. The first argument is the pending erasure of that database or copy, if any. The
+   *     second is true if the database may not have applied all deletions of its group. See {@link
+   *     DroppedReplicas#add}
    */
   record Shared(
       StoreFiles files,
@@ -207,8 +213,8 @@ public final class Replica implements ReplicaStore {
     directory.cleanUp();
     if (openedUnder.isEmpty()) {
       // Load the checkpoints before any batch is stored. The receiver of a checkpoint needs all
-      // later batches to catch up, so the batches that are replayed from the Raft log must be
-      // retained too.
+      // later batches, including those that the peer now replays from the Raft log. The replica
+      // does not retain batches for a checkpoint until it has loaded that checkpoint.
       checkpoints.load();
       copy = UnfinishedCopy.load(files, directory.copy());
     }
@@ -220,9 +226,10 @@ public final class Replica implements ReplicaStore {
       var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
-        // No copy is being received, so the copy directory holds at most the manifest (the file
-        // list) of the checkpoint from which this database was copied. Delete that manifest. The
-        // damage may have come from that checkpoint, so the next copy must not resume from it.
+        // No copy is being received, but the directory of an earlier copy may still hold the
+        // manifest (the file list) of the checkpoint from which this database was built. Delete
+        // that manifest. The damage may have come from that checkpoint, so the next copy must not
+        // resume from it.
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }
@@ -278,8 +285,8 @@ public final class Replica implements ReplicaStore {
   ReplicaBinding attach() {
     var created =
         new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
-    // Reset the last stored batch, because the database may be reopened after a failure, and then
-    // lacks the batches that had not been flushed.
+    // Reset the batch number that readers see as stored. The database may be reopened after a
+    // failure, and then lacks the batches that had not been flushed.
     waiters.stored(0);
     binding = Optional.of(created);
     node.limits().add(name());
@@ -632,10 +639,9 @@ public final class Replica implements ReplicaStore {
     return locked(
         () -> {
           binding().requireOwnGroup(checkpoint);
-          // The received files may contain data that the group deletes later, so the node must
-          // schedule an erasure for them, which DroppedReplicas records in a marker file. Do this
-          // only for a new copy. A resumed copy still has its marker file, because an erasure
-          // discards the copy before it deletes that file.
+          // The received files may contain data that the group deletes later, so schedule an
+          // erasure for them. A resumed copy is already scheduled: if that erasure had completed,
+          // it would have discarded the copy.
           if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
             node.onDropped()
                 .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
@@ -820,8 +826,8 @@ public final class Replica implements ReplicaStore {
    * current one.
    *
    * @param isOutvoted true if the reason is that the data differs from the majority of the
-   *     replicas. The files then stay in the {@link Quarantine} until an operator or an erasure
-   *     releases them for deletion
+   *     replicas. This data may still be the correct data, so the {@link Quarantine} keeps the
+   *     files until an operator allows their deletion or an erasure requires it
    */
   public void markDamaged(long databaseNumber, String reason, boolean isOutvoted) {
     runLocked(
@@ -906,8 +912,9 @@ public final class Replica implements ReplicaStore {
    * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
    * keeps the old table files, so compacting would only double the disk usage.
    *
-   * @param isUrgent true to also compact if this method has run no compaction since the database
-   *     was opened, because the database may contain keys that were deleted before it was opened
+   * @param isUrgent true to assume that keys were also deleted before the database was opened,
+   *     unless this method has compacted the database since then. If false, only the deletions
+   *     since the opening count
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =
@@ -924,13 +931,14 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Durably assigns the replica's data to the new Raft group that an operator bootstraps from this
-   * replica after a loss of quorum, and returns the {@link Fence} (the group's Raft state) after
-   * the last stored batch. An unfinished copy is discarded, because it comes from the old group and
-   * the deletions of the new group would never reach it.
+   * replica after a loss of quorum. An unfinished copy is discarded, because it comes from the old
+   * group and the deletions of the new group would never reach it.
    *
    * @param hasMissedData true if the database had fewer batches than the peer's snapshot covers. In
    *     that case the method fails if the quarantine contains a database of this replica, because
    *     that database may hold the last copy of the missing data
+   * @return the state of the group's Raft state machine after the last stored batch, which includes
+   *     the number of that batch and a running hash of all batches
    */
   Fence reassign(GroupId newGroup, boolean hasMissedData) {
     var fence =

@@ -16,9 +16,11 @@ import java.util.function.Supplier;
  * that holds its data. The binding queues the batches that the peer applies, and checks that the
  * stored data belongs to the peer's group and matches the peer's Raft log and snapshot.
  *
- * <p>A batch is a numbered, atomic set of puts and deletes. The group's Raft state, its {@link
- * Fence}, contains the number of the last batch and a running hash of all batches, the
- * <em>digest</em>.
+ * <p>A batch is a numbered, atomic set of puts and deletes. The state of the group's state machine
+ * is a {@link Fence}, which contains the number of the last batch and a running hash of all
+ * batches, the <em>digest</em>. A Raft snapshot contains the fence but none of the data. If the
+ * database ends before the last batch of a snapshot, the replica therefore needs a <em>copy</em> of
+ * the data from another node.
  *
  * <p>After a failure, the binding rejects all further reads, writes and flushes, and the restarted
  * peer receives a new binding. Otherwise the peer could take a snapshot that covers a batch that
@@ -30,14 +32,16 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private final Supplier<ReplicaCopier> copier;
 
   /**
-   * The latch of the replica's database at the time this run started. It fails when the replica may
-   * have lost writes.
+   * Records whether the replica's database has failed during this run, and so may have lost writes.
+   * A {@link FailureLatch} is a failure flag that is never reset. The replica reopens a failed
+   * database with a new latch, but this run keeps the old latch and so stays failed.
    */
   private final FailureLatch database;
 
   /**
-   * The latch that stops this run of the peer. It fails when {@link #database} fails, and also
-   * after errors that leave the database open, such as a failed read.
+   * Records whether this run of the peer has failed and must stop. The run fails when the database
+   * fails. It also fails after errors that do not require reopening the database, such as a failed
+   * read.
    */
   private final FailureLatch failure = new FailureLatch();
 
@@ -47,9 +51,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private volatile boolean stopped;
 
   /**
-   * The number of the last batch that a snapshot covers, for the most recent snapshot that was
-   * ahead of the stored data, or 0 if this run has seen no such snapshot. A copy from another node
-   * must reach at least this batch.
+   * The batch that a copy of the data from another node must at least reach, or 0 if this run has
+   * needed no copy. Each time a snapshot is ahead of the stored data, this field is set to the
+   * snapshot's last batch.
    */
   private volatile long missedBatch;
 
@@ -146,7 +150,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
    * peer's log, the method fails this run.
    *
    * @param applied the group's fence after the queued batch
-   * @param stored the replica record that describes the data before the queued batch is stored
+   * @param stored the replica's metadata record, which describes the data before the queued batch
+   *     is stored
    */
   boolean isNext(Fence applied, StoredReplica stored) {
     if (hasLostWrites()) {
@@ -185,8 +190,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Returns the reason why the database must be marked as damaged if its data differs from the
-   * peer's log, or empty otherwise.
+   * Returns a description of the problem if the stored data differs from the peer's log, or empty
+   * otherwise. If there is a description, the database must be marked as damaged.
    *
    * <p>The result is always empty if {@link #start} has not been called. This is the case during a
    * loss-of-quorum recovery, in which an operator creates a new group from this surviving replica.

@@ -48,8 +48,9 @@ final class ReplicaDatabase implements AutoCloseable {
   private boolean hasLargeRelease;
 
   /**
-   * A batch to store, together with the id of its group and the group's {@link Fence} (its Raft
-   * state) after the batch.
+   * A batch to store, together with the id of its group and the group's {@link Fence} after the
+   * batch. The fence is the state of the group's Raft state machine, and includes the number of the
+   * batch.
    */
   record Batch(GroupId group, Fence fence, Mutations mutations) {}
 
@@ -123,8 +124,9 @@ final class ReplicaDatabase implements AutoCloseable {
   }
 
   /**
-   * Assigns the data to another group. All retained batches are deleted, because they are not part
-   * of the new group's history.
+   * Assigns the data to the new Raft group that an operator bootstraps from this replica after a
+   * loss of quorum. All retained batches are deleted, because they are not part of the new group's
+   * history.
    */
   void reassign(GroupId group, Fence fence) {
     release(Long.MAX_VALUE);
@@ -136,9 +138,10 @@ final class ReplicaDatabase implements AutoCloseable {
   }
 
   /**
-   * Records that an erasure (a rewrite of the files without the deleted data) has completed.
-   * Afterwards, the {@link ErasureMark} covers only the deletions that were made since {@link
-   * #beginErasure}.
+   * Records that an erasure (a rewrite of the files without the deleted data) has completed, and
+   * stores the new {@link ErasureMark}. The mark is the time of the oldest deletion whose data may
+   * still be in the files. It now becomes the time of the oldest deletion since {@link
+   * #beginErasure}, or empty if there has been no such deletion.
    */
   void endErasure() {
     erasureMark.endErasure();

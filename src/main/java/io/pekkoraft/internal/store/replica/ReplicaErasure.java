@@ -26,11 +26,13 @@ public final class ReplicaErasure {
   }
 
   /**
-   * Returns true if the {@link RetainedBatches} (the recent batches of puts and deletes that the
-   * replica keeps for backups and copies) still contain a write from before this erasure started.
-   * Such a write may contain the data that has since been deleted. The archive (the continuous
-   * backup) may not have stored the write yet, so the erasure waits until the write is no longer
-   * retained.
+   * Returns true if the {@link RetainedBatches} still contain a write from before this erasure
+   * started. These are the recent batches of puts and deletes, which the replica keeps for readers
+   * that need every change, such as the archive (the continuous backup).
+   *
+   * <p>A retained write may contain the data that has since been deleted. The erasure cannot simply
+   * drop the write, because that could leave a gap in the archive. It therefore waits until this
+   * method returns false.
    */
   public boolean hasRetainedWrites() {
     return liveDatabase.inspect(this::hasRetainedWrites).orElse(false);

@@ -31,8 +31,8 @@ final class ReplicaHandle implements ReadHandle, AutoCloseable {
     this.onFailure = onFailure;
     this.handle = reporting(engine::handle);
     try {
-      // Read the record through the same handle, so that the data and the number of the last batch
-      // belong to the same moment.
+      // Read the metadata record through the same handle, so that it belongs to the same moment as
+      // the data.
       this.stored = reporting(() -> StoredReplica.in(handle)).orElse(StoredReplica.NONE);
     } catch (RuntimeException e) {
       handle.close();

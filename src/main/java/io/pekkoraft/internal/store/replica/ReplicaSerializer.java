@@ -15,8 +15,11 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
  * The Pekko serializer for the {@link ReplicaCommand}s of an event group (a Raft group that stores
- * a share of the entities) and for their response, the {@link Fence}. The commands are stored in
- * this form in the group's Raft log.
+ * a share of the entities). The commands are stored in this form in the group's Raft log.
+ *
+ * <p>This class also serializes the {@link Fence}, which is the response to the commands. The fence
+ * is the group's in-memory state. It records which writer (an actor on the leader's node) may
+ * currently propose writes, and how many batches of writes the group has accepted.
  */
 public final class ReplicaSerializer extends ManifestSerializer {
   /**
@@ -79,9 +82,9 @@ public final class ReplicaSerializer extends ManifestSerializer {
 
   /**
    * Returns the batch that a Raft log entry contains, or empty for any other kind of entry. The
-   * batch contains the puts and deletes that the group's writer (an actor on the leader's node)
-   * proposed. The group's {@link Fence} may have rejected the batch, for example because that
-   * writer had been replaced.
+   * batch contains the puts and deletes that a writer proposed. A batch in the log has not
+   * necessarily taken effect: the replicas ignore it if, for example, another writer had taken over
+   * by then.
    */
   public static Optional<Batch> batchIn(LogEntry entry) {
     var payload = entry.payload();

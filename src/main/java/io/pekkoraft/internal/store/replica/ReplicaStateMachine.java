@@ -20,9 +20,10 @@ import org.apache.pekko.serialization.Serialization;
  * The Raft state machine of an event group, which is a Raft group that stores a share of the event
  * store's entities.
  *
- * <p>The in-memory state is only the {@link Fence}, which decides whether a batch of puts and
- * deletes is accepted. The data itself is in the database of the local {@link Replica}. Applying an
- * accepted batch only queues it for that database, and performs no I/O.
+ * <p>Writes reach the log as batches of puts and deletes. The in-memory state is only the {@link
+ * Fence}, which rejects a batch that is out of sequence or whose proposer has been replaced. The
+ * data itself is in the database of the local {@link Replica}. Applying an accepted batch only
+ * queues it for that database, and performs no I/O.
  */
 public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   /**

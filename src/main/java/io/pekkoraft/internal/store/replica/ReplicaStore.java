@@ -21,8 +21,8 @@ public interface ReplicaStore {
    * @param minBatch the number of a batch that the handle must include, or 0 if any state is
    *     acceptable
    * @return the result of {@code reader}. The stage fails with a {@link StoreException} if the disk
-   *     fails or if the replica has not applied {@code minBatch}, which can also happen while the
-   *     replica replays its log after a restart
+   *     fails or if the replica has not applied {@code minBatch}. While the replica replays its log
+   *     after a restart, it may lack a batch that it had applied before
    */
   <T> CompletionStage<T> read(Workload workload, long minBatch, Function<ReadHandle, T> reader);
 
@@ -44,7 +44,7 @@ public interface ReplicaStore {
   /**
    * Returns the reason why the group's writer (the actor that serves requests on the leader's node)
    * must reject all writes except deletions, or empty if writes are allowed. Writes are rejected
-   * while no quorum can be formed without a voter whose disk is nearly full. This method does not
+   * while every possible quorum includes a voter whose disk is nearly full. This method does not
    * block.
    */
   Optional<String> writeRefusal();

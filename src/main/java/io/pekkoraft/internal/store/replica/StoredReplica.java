@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The metadata record of a replica, which identifies the group and the batch to which the replica's
- * data belongs. The record is stored in the replica's database and is written atomically with the
- * data, so it is also part of every {@link Checkpoint}.
+ * The metadata record of a replica. A group's data changes in numbered batches of puts and deletes,
+ * and this record identifies the group and the last batch that the replica has stored. The record
+ * is stored in the replica's database and is written atomically with the data, so it is also part
+ * of every {@link Checkpoint}.
  *
- * @param fence the group's {@link Fence} (its Raft state) after the last stored batch of puts and
- *     deletes
+ * @param fence the group's {@link Fence} (its Raft state) after the last stored batch
  * @param isCopy true if the data was copied from another replica, and the scrub (the background
  *     check for corrupt data) has not confirmed it yet
  * @param erasureMark the time of the oldest deletion whose data may still be in the files, or empty

@@ -8,13 +8,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Bulk-loads sorted pages of keys and values into the {@link NewStore}s of a restore.
+ * Bulk-loads sorted pages of keys and values into the databases ({@link NewStore}s) that a restore
+ * creates, one for each replica of a Raft group.
  *
  * <p>The loader writes the pages of each group into table files (RocksDB's SST files), which the
- * databases ingest as they are. It builds each table file only once, and the group's other replicas
- * receive copies of the file. The work is pipelined: while the caller reads a page, one thread adds
- * the previous page to a table file, and another thread copies the previous table file into the
- * databases.
+ * databases ingest as they are. It builds each table file only once, for the group's first replica,
+ * and the other replicas receive copies of the file. The work is pipelined: while the caller reads
+ * a page, one thread adds the previous page to a table file, and another thread copies the previous
+ * table file into the databases.
  *
  * <p>Only one thread may use a loader at a time.
  */

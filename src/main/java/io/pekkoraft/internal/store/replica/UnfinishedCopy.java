@@ -109,9 +109,10 @@ public final class UnfinishedCopy {
   }
 
   /**
-   * Durably builds a database from the received files in an empty directory, and sets {@link
-   * StoredReplica#isCopy} in the database. The files are hard-linked rather than moved, so a crash
-   * before the replica switches to the new database does not lose any received file.
+   * Durably builds a database from the received files in an empty directory, and marks the database
+   * as a copy that has yet to be checked for corrupt data ({@link StoredReplica#isCopy}). The files
+   * are hard-linked rather than moved, so a crash before the replica switches to the new database
+   * does not lose any received file.
    */
   void buildIn(Path target, SystemClock clock) {
     files.createDirectory(target);

@@ -213,9 +213,9 @@ final class EmptyRanges {
    * Merges the two adjacent proven ranges that precede a newly proven range, if they exist. Without
    * merging, a growing run of tombstones would become a long chain of ranges.
    *
-   * <p>A merged range can be skipped only by scans whose snapshot is at least as new as both
-   * proofs. The newly proven range is therefore left separate, so that a scan with a slightly older
-   * snapshot can still skip the older ranges.
+   * <p>The newly proven range is not included in the merge. A merged range can be skipped only by
+   * scans whose snapshot is at least as new as the proofs of all its parts. If it included the
+   * newest proof, a scan with a slightly older snapshot could no longer skip the older parts.
    */
   private void joinPredecessors(Range newest) {
     var second = provenPredecessor(newest);

@@ -15,11 +15,12 @@ import java.util.zip.CRC32C;
  * <p>A record has the following format, with field sizes in bytes:
  *
  * <pre>
- * record  masked crc32c of type and content:4  length:2  type:1  content
+ * record := checksum:4 length:2 type:1 content
  * </pre>
  *
- * <p>Numbers are little-endian. The file is divided into blocks of 32 KiB, and no record crosses
- * the end of a block.
+ * <p>The checksum is the CRC32C of the type and the content, which RocksDB masks by rotating it and
+ * adding a constant. Numbers are little-endian. The file is divided into blocks of 32 KiB, and no
+ * record crosses the end of a block.
  */
 final class ManifestCheck {
   private static final int BLOCK_BYTES = 32 * 1024;

@@ -231,10 +231,11 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(KeySpace space) {
-    // For the key space of retained batches (recent writes that are kept for backups and copies),
-    // force a rewrite of the last level too. Deleted batches can remain there if a read handle
-    // needed them during an earlier compaction. The keys are ascending batch numbers, so newer
-    // files never overlap those files, and an ordinary compaction would not rewrite them.
+    // The key space BATCHES holds the most recent batches of writes for readers such as the backup.
+    // For it, force a rewrite of the files in RocksDB's last level too. They still contain deleted
+    // batches if a read handle needed those batches during an earlier compaction. An ordinary
+    // compaction would not rewrite these files: the keys are ascending batch numbers, so newer
+    // files never overlap them.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }

@@ -39,7 +39,7 @@ final class RocksOptions implements AutoCloseable {
 
   /**
    * RocksDB starts a new MANIFEST once the current MANIFEST has reached this size and has also
-   * grown by {@link #MANIFEST_GROWTH_PERCENT}.
+   * grown by {@link #MANIFEST_GROWTH_PERCENT} of its initial size.
    */
   private static final long MANIFEST_BYTES = 4 * MIB;
 
@@ -73,7 +73,7 @@ final class RocksOptions implements AutoCloseable {
 
   /**
    * The options for a compaction that also rewrites the last level. A deleted value remains in the
-   * last level if an open read handle still needed the value when it was last compacted.
+   * last level if an open RocksDB snapshot still needed the value when it was last compacted.
    */
   final CompactRangeOptions rewrite =
       own(new CompactRangeOptions())
@@ -107,9 +107,10 @@ final class RocksOptions implements AutoCloseable {
     // RocksJava has no setter for this option, so it is passed as a property.
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
-    // Enable insert hints, so that each insert into the write buffer starts its search at the
-    // previous insert with the same first four bytes. In the keys of an entity, these bytes are the
-    // key space, the kind of key, and the Pekko slice of the entity.
+    // Enable insert hints, which make inserts into the write buffer faster: each insert starts its
+    // search at the previous insert with the same first four bytes. In the keys of an entity, these
+    // bytes identify the section of the database (its StorageEngine.KeySpace), the kind of key, and
+    // the Pekko slice of the entity.
     var hints = new Properties();
     hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.4");
     database =
@@ -156,7 +157,7 @@ final class RocksOptions implements AutoCloseable {
             .setMaxManifestFileSize(MANIFEST_BYTES)
             // Log only warnings and errors. At level INFO, RocksDB writes keys to its log file. A
             // key can contain application data, which would remain in that file after the key has
-            // been deleted and erased from the database's files.
+            // been deleted from the database.
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setMaxLogFileSize(MIB)
             .setKeepLogFileNum(3)
@@ -179,8 +180,9 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /**
-   * Returns options that make each flush start a new MANIFEST. A new MANIFEST lists all tables, so
-   * these options are too costly to keep. The caller restores {@link #usualManifest} afterward.
+   * Returns options that make each flush start a new MANIFEST. They are used to get rid of the old
+   * MANIFEST, which may contain deleted keys. A new MANIFEST lists all tables, so these options are
+   * too costly to keep. The caller restores {@link #usualManifest} afterward.
    */
   static MutableDBOptions shortestManifest() {
     return manifestLimit(1, 0);

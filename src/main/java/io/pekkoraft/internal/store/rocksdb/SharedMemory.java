@@ -12,7 +12,8 @@ import org.rocksdb.WriteBufferManager;
  * <p>When the write buffer budget is used up, RocksDB flushes only the database that is being
  * written. If idle databases held full buffers, a busy database would therefore write a tiny SST
  * file for each batch. To prevent this, each database is limited to a {@link Share}, and the shares
- * are sized so that their sum stays below the budget, unless they have reached their minimum size.
+ * are sized so that their sum stays below the budget. A share has a minimum size, however, so the
+ * sum can exceed the budget if there are very many databases.
  */
 final class SharedMemory implements AutoCloseable {
   private static final long MAX_BUFFER_BYTES = 64 << 20;

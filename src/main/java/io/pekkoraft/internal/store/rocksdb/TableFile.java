@@ -17,9 +17,9 @@ import org.rocksdb.SstFileWriter;
 final class TableFile {
   /**
    * The suffix of the file name. RocksDB deletes files with this suffix when it opens a database,
-   * so a file that a crash has left behind does not stay on disk. Such a file could otherwise keep
-   * a copy of data that is deleted later, although the node must remove the bytes of deleted data
-   * from all its files.
+   * so a file that a crash has left behind does not stay on disk. This matters because the node
+   * must remove the bytes of deleted data from all its files, and a leftover file would keep a
+   * copy.
    */
   private static final String SUFFIX = ".trash";
 

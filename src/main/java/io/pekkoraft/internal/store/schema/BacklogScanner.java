@@ -38,8 +38,10 @@ final class BacklogScanner {
   static final int MAX_ENTRIES = 16_384;
 
   /**
-   * The maximum number of {@link IndexScan} steps in one search. This limits the time spent
-   * skipping deleted keys.
+   * The maximum number of calls of {@link IndexScan#step} in one search. After many keys have been
+   * removed, RocksDB must skip their tombstones one by one until it compacts them. Each call gives
+   * up after a limited number of consecutive tombstones, so this constant limits the time spent on
+   * them.
    */
   private static final int MAX_STEPS = 192;
 
@@ -125,8 +127,11 @@ final class BacklogScanner {
 
   /**
    * Returns the timestamp of the feed's first entry up to the offset {@code to}. The result is
-   * empty only if there is certainly no such entry. It is 0 if the search gives up or the entry's
-   * record is missing.
+   * empty only if there is certainly no such entry.
+   *
+   * <p>The result is 0, which means "unknown time", if the search reaches one of its limits, or if
+   * the event or durable state to which the index refers is missing. The projection then still
+   * counts as behind.
    */
   private OptionalLong firstTimestamp(IndexScan scan, long to) {
     for (var step = 0; step < MAX_STEPS; step++) {

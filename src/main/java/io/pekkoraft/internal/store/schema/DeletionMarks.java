@@ -24,27 +24,29 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Builds and reads <em>deletion marks</em>, which let a projection detect that events were removed
+ * Builds and reads <em>deletion marks</em>, which let a projection detect that events were dropped
  * before it processed them (a <em>gap</em>). An instance collects the marks for the events of one
  * persistence id, and the static methods access the stored marks.
  *
- * <p>A deletion first only hides events, and a <em>sweep</em> removes their keys, often later in
- * the background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
- * records the highest offset among the removed events. An event's offset is its position in the
- * order of all writes. For example, if the mark for a tag has offset 80, a projection that has
- * processed that tag only up to offset 50 has a gap. A mark contains only the hash of its topic,
- * because a tag may identify a person.
+ * <p>A deletion first only hides events, and a <em>sweep</em> drops their keys, often later in the
+ * background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
+ * records the highest offset among the swept events. An event's offset is its position in the order
+ * of all writes. For example, if the mark for a tag has offset 80, a projection that has processed
+ * that tag only up to offset 50 has a gap. A mark contains only the hash of its topic, because a
+ * tag may identify a person.
  *
  * <p>Each mark is stored under two keys. Queries use {@link Keys#sweptEvent}, which is ordered by
  * topic and offset, so that they can seek directly to the marks above their own offset. The other
  * key, {@link Keys#deletionMark}, lets the next sweep in the slice find the mark and replace both
  * of its keys. If two ids of a slice are swept at the same time, neither sweep sees the other's new
  * mark, so both new {@code sweptEvent} keys remain. The extra key is harmless, because it still
- * describes an event that was removed.
+ * describes an event that was swept.
  *
- * <p>The events of an {@link EntityRemoval}, such as the command {@code delete-entity} performs,
- * are recorded in {@link RemovalMarks} instead. {@link #hasGap} and {@link #find} check both kinds
- * of marks.
+ * <p>A <em>removal</em> ({@link EntityRemoval}) is a special deletion of a whole entity, for
+ * example by the command {@code delete-entity}. Projections that start after a removal ignore the
+ * entity, so its swept events are a gap only for older projections. These events therefore get
+ * {@link RemovalMarks} instead, which also record the offset of the removal. {@link #hasGap} and
+ * {@link #find} check both kinds of marks.
  */
 final class DeletionMarks {
   /**
@@ -105,8 +107,8 @@ final class DeletionMarks {
   /**
    * Returns the collected marks, one for each topic.
    *
-   * @param removedAt the offset at which the events' whole entity was removed, or 0 if they were
-   *     deleted in another way; see {@link DeletionMark#removedAt}
+   * @param removedAt the offset of the removal ({@link EntityRemoval}) that deleted the events, or
+   *     0 for an ordinary deletion
    */
   List<DeletionMark> marks(long removedAt) {
     return offsets.entrySet().stream()
@@ -164,9 +166,9 @@ final class DeletionMarks {
   }
 
   /**
-   * Returns true if a sweep has removed any of the events that a projection still needs. If the
-   * marks cannot rule this out, for example because two topics have the same hash, the result is
-   * also true.
+   * Returns true if any of the events that a projection still needs has been swept. If the marks
+   * cannot rule this out, for example because two topics have the same hash, the result is also
+   * true.
    */
   static boolean hasGap(NeededEvents needed, ReadHandle handle) {
     var found = new ArrayList<SweptEvent>();
@@ -189,9 +191,9 @@ final class DeletionMarks {
   }
 
   /**
-   * Visits, for each {@link EntityRemoval}, the last of its swept events that has the given topic.
-   * Events that the projection does not need are omitted. The scan stops when the visitor returns
-   * false.
+   * Visits one event for each removal ({@link EntityRemoval}): the entity's last swept event with
+   * the given topic. Events that the projection does not need are omitted. The scan stops when the
+   * visitor returns false.
    */
   private static void scanRemoved(
       NeededEvents needed, int topic, ReadHandle handle, Predicate<SweptEvent> visitor) {

@@ -29,25 +29,31 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for deleting events of one persistence id, or its whole entity. An instance decides a
- * single request.
+ * The rules for deleting events of one persistence id, or its whole entity (its events, snapshots
+ * and durable state). An instance decides a single request.
  *
  * <p>An entity may have more keys than one batch (one Raft command) can delete, so a deletion has
  * two phases. First, a new {@link EntityHead} hides the data immediately, and the same batch
- * removes as many keys as fit. If keys remain, the batch also writes a <em>sweep mark</em> ({@link
- * Keys#sweepMark}). The group's writer, which is the actor that proposes the batches, then removes
+ * deletes as many keys as fit. If keys remain, the batch also writes a <em>sweep mark</em> ({@link
+ * Keys#sweepMark}). The group's writer, which is the actor that proposes the batches, then deletes
  * the remaining keys batch by batch, between other requests for the id. This second phase is the
  * <em>sweep</em>. The stored mark lets the next writer continue the sweep after a leader change.
  *
- * <p>A sweep stops at the first event that a projection still has to process (see {@link
- * DeletionHolds}). The remaining events are retained, and are recorded in {@link HeldEvents}
- * instead of a sweep mark. The writer returns to them later. For example, suppose that events 1 to
- * 10 are deleted while a projection has processed only events 1 to 6. The entity immediately stops
- * seeing all ten events, but the keys of events 7 to 10 are retained for the projection.
+ * <p>A sweep stops at the first event that a projection still has to process, unless the deletion
+ * has reached a maximum age (see {@link DeletionHolds}). The remaining events are retained, and are
+ * recorded in {@link HeldEvents} instead of a sweep mark. The writer returns to them later. For
+ * example, suppose that events 1 to 10 are deleted while a projection has processed only events 1
+ * to 6. The entity immediately stops seeing all ten events, but the keys of events 7 to 10 are
+ * retained for the projection.
  *
- * <p>A sweep records which events it has removed, so that a projection can detect that it has
- * missed them. It writes {@link RemovalMarks} for the events of an {@link EntityRemoval}, and
- * {@link DeletionMarks} for all other events.
+ * <p>A sweep records the swept events in {@link DeletionMarks}, so that a projection can detect
+ * that it has missed them. A <em>removal</em> ({@link EntityRemoval}) is a deletion of the whole
+ * entity after which new projections ignore the entity. Its events are recorded in {@link
+ * RemovalMarks} instead, which apply only to projections that started before the removal.
+ *
+ * <p>A <em>repair</em> is an administrative change of the entity's history, such as replacing an
+ * event or resetting the sequence numbers. A repair raises the {@link RepairFence}, which then
+ * rejects snapshots and deletions from senders that read the entity before the repair.
  *
  * <p>Keys are deleted individually, because the index keys of an event are not adjacent to the
  * event, and because range deletions slow down reads in RocksDB.
@@ -61,11 +67,7 @@ final class DeletionRules {
   private final DeletionMarks deleted;
   private final boolean isMarked;
 
-  /**
-   * The id's stored {@link EntityRemoval}s, followed by the one that this request adds, if any. A
-   * <em>removal</em> is a special kind of deletion: it deletes the whole entity, and projections
-   * that start later ignore all the entity's events.
-   */
+  /** The id's stored {@link EntityRemoval}s, followed by the one that this request adds, if any. */
   private final List<EntityRemoval> removals;
 
   /** For each removal, the marks for those of its events that this batch sweeps. */
@@ -123,10 +125,10 @@ final class DeletionRules {
   RequestDecision<?> prune(Prune request) {
     var snapshots = request.snapshots();
     if (RepairFence.isOutdated(request, handle)) {
-      // The entity was repaired after the sender read it (see RepairFence), which is normally a
-      // conflict. However, a Prune request that deletes the newest snapshot counts as a repair
-      // itself, so this request may be the retry of an attempt that has succeeded. Report success
-      // if the request selects snapshots and they are all gone.
+      // The entity was repaired after the sender read it, which is normally a conflict. However,
+      // deleting the newest snapshot is itself a repair, so this request may be the retry of an
+      // attempt that has succeeded. Report success if the request selects snapshots and they are
+      // all gone.
       requireUnchanged(
           snapshots.isPresent() && !SnapshotRules.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
@@ -141,10 +143,12 @@ final class DeletionRules {
   }
 
   /**
-   * Decides the deletion of snapshots for a {@code Prune} request. If the newest snapshot is
-   * deleted, the entity will recover from different data. Only in that case, the request raises the
-   * {@link RepairFence}, so that an actor that recovered before this request can no longer save
-   * snapshots or delete data.
+   * Decides the deletion of snapshots for a {@code Prune} request. Such a request deletes either
+   * snapshots or events, provided that the data from which the entity is meant to recover still
+   * exists.
+   *
+   * <p>Deleting the newest snapshot counts as a repair, because the entity will then recover from
+   * different data. Deleting only older snapshots does not.
    */
   private RequestDecision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
     var deletion = SnapshotRules.delete(new DeleteSnapshots(id, criteria), handle);
@@ -191,8 +195,9 @@ final class DeletionRules {
 
   /**
    * Returns the names of the projections that have not yet processed the deletion of the id's
-   * durable state. The list is empty if the state is not deleted, or if the deletion no longer
-   * waits for projections (see {@link DeletionHolds#expiredTo}).
+   * durable state. The list is empty if the state is not deleted. It is also empty if projections
+   * are no longer waited for, for example because the deletion has reached the maximum age (see
+   * {@link DeletionHolds#expiredTo}).
    */
   private List<String> readersOfTombstone() {
     return DurableStateRules.find(id, head, handle)
@@ -211,8 +216,8 @@ final class DeletionRules {
 
   /**
    * Decides the deletion of a whole entity, and returns the new highest sequence number. The
-   * deletion leaves a tombstone that consumes a sequence number, so an actor that still has the old
-   * state in memory fails at its next write.
+   * deletion consumes a sequence number, called the entity's tombstone, so an actor that still has
+   * the old state in memory fails when it writes its next event.
    */
   RequestDecision<Long> ofEntity(DeleteEntity request) {
     if (request.expectedVersion().isEmpty()) {
@@ -233,7 +238,8 @@ final class DeletionRules {
         head = head.existing();
       } else if (head.revision() > 0) {
         // Consume a revision of the durable state too, so that an actor with the old state fails at
-        // its next write. The tombstone also informs queries of durable states about the deletion.
+        // its next write. The record with this revision also informs queries of durable states
+        // about the deletion.
         head = head.withRevision(head.revision() + 1);
         DurableStateRules.put(
             DurableStateRules.tombstone(id, head.revision(), DurableStateRules.ADMIN_WRITE_ID),
@@ -243,9 +249,9 @@ final class DeletionRules {
       write(change);
       if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
         // Raise the repair fence too, so that an actor that recovered before this deletion cannot
-        // save a snapshot. The tombstone alone is not enough: it rejects only snapshots whose
-        // sequence number is below its own, and the actor's sequence number may have reached that
-        // of the tombstone.
+        // save a snapshot. The entity's tombstone rejects only snapshots with a lower sequence
+        // number. The actor's sequence number may be at or above the tombstone, for example if the
+        // actor stores its events in another journal.
         RepairFence.raise(keys, change);
       }
       return head.highest();
@@ -361,9 +367,9 @@ final class DeletionRules {
   private boolean collectEvent(byte[] key, byte[] value) {
     var event = EventRules.Stored.decode(value);
     // Find the offset of the write that deleted the event (the write's position in the order of all
-    // writes), which determines how long the event is retained for projections. If no earlier
-    // deletion covers the event, the current request is deleting it. That request has no offset
-    // yet, so use the maximum offset, which follows all others.
+    // writes). DeletionHolds uses it to tell whether the deletion has reached the maximum age. If
+    // no earlier deletion covers the event, the current request is deleting it. That request has no
+    // offset yet, so use the maximum offset, which follows all others.
     var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
     if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
       kept = Optional.of(event);
@@ -385,8 +391,8 @@ final class DeletionRules {
       mark(
           marks,
           List.of(FeedTopic.ANY_TAG),
-          // A placeholder stands for events that another journal has deleted, and their tags are
-          // unknown.
+          // A migration from another journal stores a placeholder for the events that this other
+          // journal had already deleted. The tags and offsets of those events are unknown.
           DeletionMark.UNKNOWN_OFFSET);
     }
     var summaries = marks == deleted ? 0 : deleted.bytesFor(RemovalMarks.summariesOf(topics));

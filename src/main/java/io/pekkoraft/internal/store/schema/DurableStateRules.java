@@ -90,9 +90,12 @@ final class DurableStateRules {
   }
 
   /**
-   * Returns the stored state or its tombstone, or empty if the id's head record (which holds its
-   * sequence numbers and revision) has revision 0, as for an id that has never had a state. Throws
-   * a {@link MissingData} error if the revision named by the head record is not stored.
+   * Returns the stored state or its tombstone. Returns empty if the revision in {@code head} is 0,
+   * as for a persistence id that has never had a state. Throws a {@link MissingData} error if the
+   * revision in {@code head} is not stored.
+   *
+   * @param head the head record of the persistence id, which holds its sequence numbers and its
+   *     latest revision
    */
   static Optional<Stored> read(String persistenceId, EntityHead head, ReadHandle handle) {
     var stored = find(persistenceId, head, handle);
@@ -139,9 +142,11 @@ final class DurableStateRules {
       // each index, at the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
-      // A migration from another store also copies the tombstones of deleted entities. Such a
-      // tombstone must not mark the entity as existing. Only the requests of a migration have an
-      // imported offset.
+      // The head record has a flag that says whether the entity exists, and a write normally sets
+      // it. A tombstone that a migration copies from another store does not set it, because an
+      // entity that was deleted there must not start to exist here. Only the requests of a
+      // migration have an importedOffset, which is the offset that the state had in the other
+      // store.
       var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
       var next = isCopiedTombstone ? head : head.existing();
       change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));

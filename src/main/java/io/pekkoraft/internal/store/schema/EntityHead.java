@@ -15,19 +15,25 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  * 3, {@code deletedTo} 5 and {@code highest} 8, the keys of events 1 to 3 have been removed, events
  * 4 and 5 are deleted but still have keys, and events 6 to 8 are visible.
  *
+ * <p>A deletion of the <em>whole entity</em> deletes all its events and snapshots. It also deletes
+ * the durable state, unless the request asks to keep that state.
+ *
  * <p>Invariant: {@code sweptTo, erasedAt <= deletedTo <= highest}.
  *
  * @param highest the highest sequence number that has been used
  * @param deletedTo the events up to this sequence number are deleted
  * @param sweptTo the keys of the events up to this sequence number have been removed
  * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
- *     deletion uses up a sequence number, as an event does. Snapshots with a lower number are
+ *     deletion uses up a sequence number, as an event does. Snapshots with a lower number count as
  *     deleted
- * @param firstOffset the offset (the position in the order of all writes) of the id's entry in
- *     {@link FeedIndex#IDS}, or 0 if the id has no entry there
- * @param revision the revision of the durable state or of its deletion, or 0
- * @param exists true if the entity has been written, and has not been deleted as a whole since. A
- *     deletion that keeps the durable state leaves this flag true
+ * @param firstOffset the offset (the position in the order of all writes) of the entity's first
+ *     event. The index of all persistence ids ({@link FeedIndex#IDS}) lists the id under this
+ *     offset. The value is 0 if the id is not listed, for example after a deletion of the whole
+ *     entity
+ * @param revision the last revision that the durable state has used, or 0. Deleting the durable
+ *     state also uses up a revision
+ * @param exists true if the entity has been written since the last deletion of the whole entity (or
+ *     at all, if there was no such deletion), or if that deletion has kept its durable state
  * @param mayHaveSnapshots false if no snapshot has been saved since the whole entity was last
  *     deleted. Loading a snapshot then needs no seek
  */
@@ -111,7 +117,8 @@ public record EntityHead(
 
   /**
    * Returns the head record from which a deleted entity continues when its data is restored (see
-   * {@link Undeletion}).
+   * {@link Undeletion}). The entity exists again but has no visible events yet. The restored events
+   * follow {@code newDeletedTo}.
    */
   EntityHead continuedAt(long newDeletedTo, long newErasedAt) {
     return new EntityHead(

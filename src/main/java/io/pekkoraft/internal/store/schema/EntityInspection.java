@@ -13,13 +13,21 @@ import java.util.TreeMap;
 
 /**
  * Builds the {@link EntityInventory} of one entity, which describes the stored data for the tools
- * that repair or delete entities. Unlike normal reads, the inspection tolerates missing records, so
+ * that repair or delete entities. A repair is an administrative change of the entity's history,
+ * such as replacing an event. Unlike normal reads, the inspection tolerates missing records, so
  * that a damaged entity can still be deleted.
+ *
+ * <p>The inspection reads the requested events from the newest to the oldest. {@code expected} is
+ * the sequence number that should come next, and {@code lastGap} is the highest expected number
+ * that was missing. An offset is a position in the order of all writes. {@code lastOffsets} holds
+ * the entity's highest offset for each {@link FeedTopic} (what a query selects, such as a tag),
+ * keyed by the topic's hash.
  */
 final class EntityInspection {
   /**
    * The maximum number of bytes of events that one inspection reads. This limits how long an entity
-   * with a long history occupies a reader thread.
+   * with a long history occupies a reader thread. If the scan stops at this limit, {@code unreadTo}
+   * is the offset of the newest event that {@code lastOffsets} does not cover.
    */
   private static final int MAX_EVENT_BYTES = 16 << 20;
 
@@ -41,11 +49,12 @@ final class EntityInspection {
   }
 
   /**
-   * Returns a string that changes when the entity gets a new event, newest snapshot or durable
-   * state, or is repaired (see {@link RepairFence}). An operator can reset the sequence number of a
-   * deleted entity to 0, so an old and a new history may reach the same number. To distinguish
-   * them, the string includes the offset (the position in the order of all writes) of the entity's
-   * first event or of its last repair, whichever is later.
+   * Returns a string that changes when the entity gets a new event, a different newest snapshot or
+   * a new durable state. The string also changes when the entity is repaired.
+   *
+   * <p>An operator can reset the sequence number of a deleted entity to 0, so an old and a new
+   * history may reach the same number. To distinguish them, the string includes the offset of the
+   * entity's first event or of its last repair ({@link RepairFence}), whichever is later.
    */
   String version() {
     var snapshot =
@@ -93,8 +102,8 @@ final class EntityInspection {
 
   /**
    * Returns the sequence number of the first event that is not deleted, or the highest number plus
-   * one if there is no such event. The head record alone does not determine this number, because a
-   * migrated history may start at any sequence number.
+   * one if there is no such event. This number cannot be computed from {@code head.deletedTo()},
+   * because a migrated history may start at any sequence number.
    */
   private long firstEvent() {
     var found = new ArrayList<Long>();

@@ -11,16 +11,17 @@ import java.util.Optional;
  * The record of a <em>removal</em>, which is a deletion of a whole entity after which new
  * projections ignore the entity. The commands {@code delete-entity} and {@code erase}, for example,
  * delete an entity in this way. Deleted events are at first only hidden, and a background
- * <em>sweep</em> drops their keys later. The record is stored until all the entity's events have
- * been swept.
+ * <em>sweep</em> drops them from the database later. The record is stored until all the entity's
+ * events have been swept.
  *
- * <p>The keys of deleted events are not swept at once if a projection has yet to process the
- * events. However, a projection that starts after a removal must not receive any of the entity's
- * events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5 are still
- * retained for a slow projection. A new projection would then build its rows from the last two
- * events alone. {@link FeedScan} therefore hides the events from every projection that started at
- * or after the offset {@link #at}, and {@link RemovalMarks} reports the swept events as missing
- * only to the other projections.
+ * <p>Deleted events are not swept at once if a projection has yet to process them. However, a
+ * projection that starts after a removal must not receive any of the entity's events. Suppose that
+ * events 1 to 3 of a customer have been swept, while events 4 and 5 are still retained for a slow
+ * projection. A new projection would then build its rows from the last two events alone. {@link
+ * FeedScan} therefore hides the events from every projection that first started after the removal.
+ * For this comparison, a projection records the offset of the store's latest write when it first
+ * starts. A projection that started before the removal still needs the events. If they are swept
+ * before it has processed them, it learns of the loss through {@link RemovalMarks}.
  *
  * @param after the events up to this sequence number had already been deleted before the removal,
  *     for example by Pekko's retention after a snapshot. They are recorded in ordinary {@link
@@ -32,9 +33,8 @@ import java.util.Optional;
  */
 record EntityRemoval(long after, long tombstone, long at) {
   /**
-   * The value of {@link #at} for a removal that is still being decided. The offset is assigned only
-   * when the group's writer (the actor on the leader's node that proposes the group's writes)
-   * applies the decision.
+   * The value of {@link #at} for a new removal whose write is still being prepared, and therefore
+   * has no offset yet. This value is never stored.
    */
   static final long UNWRITTEN = 0;
 

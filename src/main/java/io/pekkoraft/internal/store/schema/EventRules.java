@@ -24,8 +24,9 @@ import org.apache.pekko.Done;
  * an event is stored.
  *
  * <p>An append writes each event with its entries in the {@linkplain FeedIndex indexes} for
- * queries, and updates the id's head record ({@link EntityHead}), which makes the events visible. A
- * replay returns the events in pages of limited size.
+ * queries. It also updates the id's head record ({@link EntityHead}), which holds the highest
+ * sequence number. Readers see only the events up to that number. A replay returns the events in
+ * pages of limited size.
  */
 final class EventRules {
   /**
@@ -145,10 +146,12 @@ final class EventRules {
   }
 
   /**
-   * Decides an append that may be too large for one batch (one Raft command). The size of the
-   * events is measured and checked now, on the calling thread. The group's writer (the actor on the
-   * leader's node that proposes the group's writes) can therefore defer encoding each event until
-   * it proposes the batch that contains the event.
+   * Prepares an append that may be too large for one batch (one Raft command). Returns a function
+   * that adds the events to a change. The group's writer (the actor on the leader's node that
+   * proposes the group's writes) calls that function later.
+   *
+   * <p>The size of the events is measured and checked now, on the calling thread. The writer can
+   * therefore defer encoding each event until it proposes the batch that contains the event.
    */
   static RequestDecision<Done> appendLarge(Append request, EntityHead head) {
     var id = request.persistenceId();
@@ -160,11 +163,11 @@ final class EventRules {
   }
 
   /**
-   * Returns an upper bound for the size of the mutations that store an event, not counting the
-   * bytes of its payload. A large payload is stored in pieces (see {@link Blob}). The bound
-   * includes the keys of these pieces, because a single batch must be able to delete the event
-   * together with them. Numbers that are not known yet are measured as -1, which has the longest
-   * encoding.
+   * Returns an upper bound for the size of the mutations that store an event. The payload's bytes
+   * are not counted. A large payload is stored in pieces under separate keys (see {@link Blob}).
+   * For each piece, the bound includes the size of the mutation that deletes it, because a single
+   * batch must be able to delete the event together with its pieces. Numbers that are not known yet
+   * are measured as -1, which has the longest encoding.
    */
   private static int maxBytes(String id, Keys keys, EventRecord event) {
     var pieces = Blob.piecesOf(event.payload());

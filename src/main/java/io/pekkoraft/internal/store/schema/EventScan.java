@@ -67,8 +67,9 @@ final class EventScan {
       scan(from, to, visitor);
     }
     if (!isStopped && reached < to && to < head.highest()) {
-      // Read the first event after the range, because only its predecessor shows whether the last
-      // numbers of the range were unused or their events are missing.
+      // The last numbers of the range have no events. Read the first event after the range, because
+      // the predecessor that it records shows whether those numbers were unused or their events are
+      // missing.
       scan(to + 1, head.highest(), (next, bytes) -> false);
     }
     if (!isStopped && reached < to) {

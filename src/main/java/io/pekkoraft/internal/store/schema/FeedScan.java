@@ -23,41 +23,50 @@ import java.util.TreeMap;
  * Reads one page of a feed from an event group (a Raft group that stores a share of the event
  * store's entities), to answer a {@link Fetch}. A <em>feed</em> is the sequence of entries that one
  * query reads, such as all events with one tag. The entries are sorted by <em>offset</em>, which is
- * their position in the order of all writes. The scan first collects references from a range of the
- * feed's index, and then loads the records that they refer to.
+ * their position in the order of all writes.
+ *
+ * <p>The group keeps its data in RocksDB, a key-value store. Each event or durable state is stored
+ * as a <em>record</em>. <em>Index entries</em> are further keys, which list the records by offset
+ * under a <em>name</em>, such as a tag or an entity type. The scan first collects a range of index
+ * entries, and then loads the records that they refer to.
  *
  * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
  * after that offset. Every limit in this class therefore shortens the page by lowering {@code
  * readTo}, and never just drops an entry. For example, if the entry at offset 90 does not fit,
  * {@code readTo} becomes 89.
  *
- * <p>The index may also have entries for <em>hidden</em> events, which this reader must not see
- * (see {@link #isHidden}). An id with hidden events has a <em>mark</em>, which is a key that
- * records that a write of the id is unfinished, or that deleted events of the id still have keys
- * (see {@link Keys}).
+ * <p>The index may also list <em>hidden</em> events, which this reader must not see (see {@link
+ * #isHidden}). For example, the keys of a deleted event remain until a <em>sweep</em> drops them,
+ * often later in the background. The <em>head record</em> of a persistence id ({@link EntityHead})
+ * tells which of its events are completely written and which are deleted. Each persistence id with
+ * hidden events also has a <em>mark</em>, which is a key that flags an unfinished write or deleted
+ * events that have not been swept (see {@link Keys}).
  */
 final class FeedScan {
   /**
-   * The maximum number of index entries that are collected for one page. Entries of slices outside
-   * the feed count as well.
+   * The maximum number of index entries that are collected for one page. If the feed covers only a
+   * range of Pekko's slices, the index entries of the other slices count as well, because they are
+   * filtered out afterward.
    */
   static final int MAX_INDEX_ENTRIES = 512;
 
   /**
-   * The maximum number of entries of hidden events that one page skips for each name in the {@link
-   * FeedIndex}, such as a tag or an entity type.
+   * The maximum number of index entries of hidden events that one page skips for each name, such as
+   * a tag or an entity type.
    */
   static final int MAX_HIDDEN_ENTRIES = 16_384;
 
   /**
-   * The number of entries that one hidden entry counts as, toward {@link #MAX_HIDDEN_ENTRIES}, if
-   * the {@link EntityHead} of its id has to be read first.
+   * The cost of reading a head record, measured in index entries. A hidden event counts this many
+   * times toward {@link #MAX_HIDDEN_ENTRIES} if the head record of its persistence id has not been
+   * read yet.
    */
   private static final int ENTRIES_PER_HEAD = 16;
 
   /**
-   * The maximum number of steps of each {@link IndexScan}. If a long run of deleted keys uses up
-   * these steps, the page is returned even if it is empty.
+   * The maximum number of steps of each {@link IndexScan}. A step tries to read one range of
+   * offsets, and gives up if it meets too many of RocksDB's tombstones (the remains of deleted
+   * keys) in a row. If tombstones use up all steps, the page is returned even if it is empty.
    */
   private static final int MAX_STEPS = 192;
 
@@ -68,9 +77,9 @@ final class FeedScan {
   private static final int MAX_LOOKUPS = 64;
 
   /**
-   * The maximum number of deleted marks that {@link #mayHave} skips. RocksDB has to step over each
-   * deleted key until a compaction drops it. If there are more deleted marks, the method assumes
-   * that a mark exists.
+   * The maximum number of tombstones of former marks that {@link #mayHave} skips. RocksDB has to
+   * step over each tombstone until a compaction drops it. If there are more tombstones, the method
+   * assumes that a mark exists.
    */
   private static final int MAX_DELETED_MARKS = 256;
 
@@ -124,9 +133,9 @@ final class FeedScan {
         references.values().stream()
             .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
             .toList());
-    // Check for a gap (events that were removed before a projection read them) with the same read
-    // handle that provided the entries, so that the background removal of deleted events cannot run
-    // between the two reads.
+    // Check for a gap (deleted events that were swept before a projection read them) with the same
+    // read handle that provided the entries, so that no sweep can take effect between the two
+    // reads.
     var needed = new NeededEvents(request.feed(), request.after(), 0, request.removedTo());
     var hasGap = request.isForProjection() && DeletionMarks.hasGap(needed, handle);
     return new FeedPage(entries, readTo, end, nextBytes, hasGap);
@@ -166,8 +175,9 @@ final class FeedScan {
   }
 
   /**
-   * Collects the entries of all events in a namespace by merging the index entries of all its
-   * entity types. A separate index of all events would cost an additional key for each event.
+   * Collects the index entries of all events in a namespace (the data of one tenant) by merging the
+   * index entries of all its entity types. A separate index of all events would cost an additional
+   * key for each event.
    */
   private void collectAllTypes(Namespace namespace) {
     var types =
@@ -177,8 +187,8 @@ final class FeedScan {
 
   /**
    * Collects the index entries of the given names into {@link #references}. The scans of the names
-   * advance in turn, one step at a time, so that no scan spends much time skipping deleted keys
-   * that lie beyond the end of the page.
+   * advance in turn, one step at a time, so that no scan spends much time skipping tombstones that
+   * lie beyond the end of the page.
    */
   private void collect(FeedIndex index, String... names) {
     mayHideEvents =
@@ -198,9 +208,9 @@ final class FeedScan {
   }
 
   /**
-   * Returns true if the group may have a mark with the given key prefix. Only an id with a mark can
-   * have hidden events, so if there are no marks, the page can be read without checking head
-   * records.
+   * Returns true if the group may have a mark with the given key prefix. Only a persistence id with
+   * a mark can have hidden events, so if there are no marks, the page can be read without checking
+   * head records.
    */
   private boolean mayHave(byte[] marks) {
     var found = new ArrayList<byte[]>();
@@ -250,10 +260,17 @@ final class FeedScan {
   }
 
   /**
-   * Returns true if the reader must not see an event. This applies to an event of a large write
-   * that is only partly stored (see {@link StagedKeys}), and to a deleted event unless the reader
-   * is a projection. It also applies to an event of an entity that was removed as a whole before
-   * the reading projection started (see {@link EntityRemoval}).
+   * Returns true if the reader must not see an event. There are three cases:
+   *
+   * <ul>
+   *   <li>The event belongs to a large write that is only partly stored (see {@link StagedKeys}).
+   *   <li>The event is deleted, and the reader is not a projection. A projection still receives
+   *       deleted events until they are swept, so that it does not miss them if it lags behind.
+   *   <li>The event's whole entity was deleted by a <em>removal</em>, such as the command {@code
+   *       delete-entity}, before the reading projection started. The projection might otherwise see
+   *       only the part of the entity's events that has not been swept yet (see {@link
+   *       EntityRemoval}).
+   * </ul>
    */
   private boolean isHidden(Reference reference) {
     return reference.number() > headOf(reference).highest()
@@ -263,9 +280,10 @@ final class FeedScan {
 
   private boolean isOfIgnoredEntity(Reference reference) {
     if (reference.offset() > request.removedTo()) {
-      // The reader ignores only the entities that were removed up to the offset removedTo. A
-      // removal has a higher offset than its entity's events, so an event above removedTo cannot
-      // belong to such an entity.
+      // removedTo is the store's last offset at the time when the projection started, or 0. The
+      // reader ignores only the entities whose removal is at or below this offset. A removal has a
+      // higher offset than its entity's events, so an event above removedTo cannot belong to such
+      // an entity.
       return false;
     }
     var ofId =
@@ -330,9 +348,9 @@ final class FeedScan {
       return Optional.of(
           Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
-    // A missing record is an error only if the event is neither hidden nor deleted. A deleted event
-    // can have index entries but no record: the deletion finds the entries through the record, so
-    // it leaves them behind if the record is already missing.
+    // A missing record means that data was lost. That is an error only if the event is neither
+    // hidden nor deleted. If such an event is deleted, its index entries stay behind, because the
+    // sweep needs the record to find them.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }

@@ -10,8 +10,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Identifies a feed regardless of its slice range. A feed is the ordered sequence of entries that
- * one query reads, and an example of a topic is "events with the tag {@code orders}".
+ * Identifies a feed regardless of its slice range. A feed is the ordered sequence of entries
+ * (events, durable states or persistence ids) that one query reads. An example of a topic is
+ * "events with the tag {@code orders}".
  *
  * <p>Topics connect writes with queries. {@link #forEachOf} lists the topics to which a write may
  * add entries, and a live query needs to fetch again only if the topic of its feed is among them.
@@ -19,8 +20,9 @@ import java.util.function.Consumer;
  */
 public record FeedTopic(Kind kind, String name) {
   /**
-   * The topic hash of a deletion mark (a record that a feed has lost events) that applies to all
-   * tags. It is used if a deleted event has too many tags or its tags are unknown.
+   * A substitute for a topic's {@link #hash} that stands for all event tags. {@link DeletionMarks}
+   * records a deleted event under the hashes of its topics. It uses this value for the tags if the
+   * event has too many tags, or if its tags are unknown.
    */
   public static final int ANY_TAG = 0;
 

@@ -20,15 +20,15 @@ import java.util.Set;
  * entities have been restarted on other nodes. Rejecting its requests prevents the old actors from
  * writing. The whole set is stored under one key in the group's data.
  *
- * <p>Each run of a node is identified by its uid. The set stores these uids rather than the serial
- * numbers of the evictions, because a restore from a backup or a recovery from a lost quorum can
- * change those numbers. Uids are random and are not reused, so the set remains valid in these
- * cases.
+ * <p>Each run of a node is identified by its uid. The cluster also numbers its evictions, but the
+ * set does not use those numbers, because a restore from a backup or a recovery from a lost quorum
+ * can change them. Uids are random and are not reused, so the set remains valid in these cases.
  */
 public final class FencedNodes {
   /**
    * The maximum number of uids in the set. The oldest uids are dropped first. This many uids take
-   * at most 10 KiB, which fits into any batch.
+   * at most 10 KiB, so the set fits into one batch of writes (one log entry), whose size limit is
+   * at least 63 KiB.
    */
   public static final int MAX_KEPT = 1000;
 

@@ -22,19 +22,23 @@ import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Reads the logical content of an event group record by record, for an export. Entities are visited
- * in the order of their slices. An event group is a Raft group that stores a share of the event
- * store's entities.
+ * Reads the logical content of an event group from its key-value database, record by record, for an
+ * export. Entities are visited in the order of their slices. An event group is a Raft group that
+ * stores a share of the event store's entities.
  *
- * <p>This class omits the keys of unfinished writes. It also omits deleted data, which keeps its
- * keys until a background <em>sweep</em> removes them. It throws a {@link MissingData} error if
- * data that should exist is missing.
+ * <p>A large write is stored with several Raft commands, and this class omits it until the last
+ * command has been applied. This class also omits deleted data, which keeps its keys until a
+ * background <em>sweep</em> drops them. It throws a {@link MissingData} error if data that should
+ * exist is missing.
  *
  * <p>A store that imports the export must let queries and projections resume from their offsets
  * (their positions in the order of all writes). This class therefore also provides the {@linkplain
  * OffsetGaps offset gaps}, which are the ranges of offsets from which no query may resume, and the
  * {@linkplain DeletionMarks deletion marks}. A deletion mark records the highest offset of the
  * swept events for a slice and a <em>topic</em>, such as a tag or an entity type.
+ *
+ * <p>A <em>removal</em> ({@link EntityRemoval}) deletes an entity as a whole. Each removal has its
+ * own {@linkplain RemovalMarks removal marks}, which also record the offset of the removal.
  */
 public record GroupContent(ReadHandle handle) {
   /**
@@ -117,10 +121,10 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * Visits one {@linkplain DeletionMarks deletion mark} for each slice and topic that has lost
-   * events. The marks of entities that were deleted as a whole by an {@link EntityRemoval} are
-   * visited by {@link #removalMarks} instead. Deleted events that still have keys are treated as if
-   * they had been swept, because {@link #events} omits them.
+   * Visits one {@linkplain DeletionMarks deletion mark} for each slice and topic in which events
+   * have been deleted. This includes the summary marks (see {@link #marksOfUnswept}), but not the
+   * {@link #removalMarks}. Deleted events that still have keys are treated as if they had been
+   * swept, because {@link #events} omits them.
    */
   public void deletionMarks(Consumer<DeletionMark> visitor) {
     var due = new TreeMap<byte[], DeletionMark>(Arrays::compareUnsigned);
@@ -134,10 +138,10 @@ public record GroupContent(ReadHandle handle) {
         (key, value) -> {
           var mark = DeletionMarks.ofTopic(key);
           if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), handle)) {
-            // Each mark is stored under one key by topic and one key by slice. If two ids of a
-            // slice were swept at the same time, each sweep has written its own key by topic, but
-            // the key by slice holds only the offset that was written last, which may be the lower
-            // one.
+            // Each mark is stored twice: under SWEPT_EVENTS, where the key includes the offset, and
+            // under DELETION_MARKS, where it does not. If two ids of a slice were swept at the same
+            // time, both SWEPT_EVENTS keys remain, but DELETION_MARKS holds the offset that was
+            // written last. That may be the lower offset, so add the higher one here.
             add.accept(mark);
           }
         });
@@ -204,9 +208,12 @@ public record GroupContent(ReadHandle handle) {
    * Returns the marks that a sweep would write for the deleted events of an id that still have
    * keys.
    *
-   * @param removal if present, only the events that this removal has deleted are considered. If
-   *     empty, the result contains the marks for the events of all other deletions, and the
-   *     {@linkplain RemovalMarks#summaryOf summary marks} for the events of removals
+   * <p>A sweep records the events of a removed entity twice. It writes removal marks, which belong
+   * to that one removal. It also raises a <em>summary mark</em> for each topic, which is a deletion
+   * mark that all removals in the slice share (see {@link RemovalMarks#summaryOf}).
+   *
+   * @param removal if present, the result contains the removal marks of this removal. If empty, the
+   *     result contains the deletion marks, including the summary marks
    */
   private List<DeletionMark> marksOfUnswept(String id, Optional<EntityRemoval> removal) {
     var keys = new Keys(id);
@@ -229,8 +236,9 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * Returns the ranges of offsets up to {@code end} that are not part of a slice's history, and
-   * from which a query therefore must not resume (see {@link OffsetGaps}).
+   * Returns the ranges of offsets up to {@code end} from which a query of the slice must not
+   * resume. Such a range may have contained writes that were later discarded, for example by a
+   * restore (see {@link OffsetGaps}).
    */
   public List<OffsetRange> gaps(int slice, long end) {
     return OffsetGaps.of(handle, slice, end);

@@ -15,11 +15,12 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The deletions of one persistence id whose events still have keys, the oldest first. Deleted
- * events keep their keys ("are held") until they are <em>swept</em>, which means that the keys are
- * removed. The sweep is delayed while a projection has not processed the events. This delay is
- * limited: once a deletion has reached a certain age, it <em>expires</em>, and its events are swept
- * in any case (see {@link DeletionHolds}).
+ * The deletions of one persistence id whose events are still in the event store's key-value
+ * database, the oldest first. A deletion only hides the events. Their keys and values stay in the
+ * database until a background <em>sweep</em> removes them. The sweep skips events that a projection
+ * has not processed yet. Such events are called <em>held</em> or <em>retained</em>. They are not
+ * retained forever: once a deletion has reached a certain age, it <em>expires</em>, and its events
+ * are swept in any case (see {@link DeletionHolds}).
  *
  * <p>Each deletion is recorded with its own offset (its position in the order of all writes), which
  * determines when it expires. A single offset for the id would not work for an entity that deletes
@@ -45,7 +46,8 @@ public record HeldEvents(List<Step> steps) {
    * @param deletion the offset of the oldest deletion of these events
    * @param events the number of these events, estimated from their sequence numbers
    * @param isKept true if the first of these events must be retained, so that a sweep would not
-   *     remove any event
+   *     remove any event. It is false once the deletion has expired, even if there are {@code
+   *     holders}
    * @param holders the names of the projections that have not yet processed the first of these
    *     events
    */

@@ -14,26 +14,32 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * The rules that let this event store continue a history that was imported from another journal or
- * event store, so that queries and projections can resume from their old offsets. An offset is the
- * position of a write in the order of all writes.
+ * The rules that let this event store continue an imported history, so that queries and projections
+ * can resume from their old offsets. An offset is the position of a write in the order of all
+ * writes. An <em>offset gap</em> is a range of offsets from which no query may resume, because any
+ * writes in it have been discarded, for example by a restore from a backup (see {@link
+ * OffsetGaps}).
  *
- * <p>An import causes two problems. First, the imported offsets lie in the {@linkplain OffsetGaps
- * offset gap} before this store's first write. An offset gap is a range of offsets that is not part
- * of the store's history, and from which no query may resume. Second, the store has no {@link
- * TimeMark}s with which to convert the imported offsets into times. Each slice therefore records
- * the last offset of its imported history, and the gaps within that history. Up to that offset, a
- * query may resume from any offset outside these gaps, and a query by time uses the timestamps of
- * the entries.
+ * <p>Imported offsets need special rules for two reasons. First, they precede this store's first
+ * write, so they would otherwise count as an offset gap. Second, a query that starts at a given
+ * time normally converts that time into an offset, using the {@link TimeMark}s that this store
+ * records as it writes. The imported offsets have no such marks.
+ *
+ * <p>An import from another event store therefore writes an <em>import record</em> for each slice,
+ * which holds the last imported offset. It also copies the offset gaps that the other store had. Up
+ * to the last imported offset, a query may resume from any offset outside the copied gaps, and a
+ * query by time uses the timestamp of each event or durable state.
  */
 final class HistoryImport {
   private HistoryImport() {}
 
   /**
-   * Returns the end of a slice's imported history: the offsets up to the result were assigned by
-   * another journal or event store. If the slice has no import record, the result is the highest
-   * offset below {@link Offsets#IMPORT_LIMIT}, because the offsets below that limit are reserved
-   * for events that were migrated from other journals.
+   * Returns the end of a slice's imported history: the offsets up to the result were not assigned
+   * by this store.
+   *
+   * <p>If the slice has no import record, the result is the highest offset below {@link
+   * Offsets#IMPORT_LIMIT}. The offsets below that limit are reserved for events that were migrated
+   * from a different journal plugin, so they always count as imported.
    */
   static long lastOffset(ReadHandle handle, int slice) {
     return handle

@@ -10,8 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the names in a {@link FeedIndex}, such as all entity types. The result may include names
- * whose entries have all been deleted.
+ * Lists the names in a {@link FeedIndex}, such as all entity types. The key of an index entry
+ * consists of the kind of index, the length of the name, the name, and an offset, so the entries of
+ * one name are adjacent. The result may include names whose entries have all been deleted.
  *
  * <p>A query for all events needs this list for every page. The obvious method is to seek to the
  * first entry of each name, but the entries of a name may start with millions of deleted keys,

@@ -41,8 +41,8 @@ final class IndexScan {
 
   /**
    * Returns the offset up to which all entries have been visited. The position advances at least
-   * once in 33 steps, because each step that gives up quarters the range, and a step over a single
-   * offset never gives up.
+   * once in 33 steps. Each step that gives up quarters the range, so 32 such steps reduce any range
+   * to a single offset, and a step over a single offset never gives up.
    */
   long position() {
     return position;

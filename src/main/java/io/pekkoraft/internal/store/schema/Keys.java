@@ -19,44 +19,85 @@ import java.util.zip.CRC32C;
  * event store's entities) stores its data. An instance builds the keys of one persistence id, and
  * the static members cover the other keys.
  *
- * <p>The first byte of a key identifies its kind. Numbers are big-endian, so that they sort by
- * value, and {@code ~} marks a number whose bits are inverted, so that the highest number comes
- * first. A name that is followed by a number is preceded by its length. In the table, "id" is a
- * persistence id, "topic" is the hash of a {@link FeedTopic}, and an "offset" is the position of a
- * write in the order of all writes. To "sweep" is to remove the keys of deleted data in the
- * background. Keys that record a fact about other data are called <em>marks</em>.
+ * <p>The first byte of a key is a letter that identifies its kind. Numbers are big-endian, so that
+ * they sort by value, and {@code ~} marks a number whose bits are inverted, so that the highest
+ * number comes first. A name that is followed by a number is preceded by its length. In the tables,
+ * "id" is a persistence id, "slice" is one of Pekko's 1024 partitions of the ids, and an "offset"
+ * is the position of a write in the order of all writes. Keys that record a fact about other data
+ * are called <em>marks</em>.
+ *
+ * <p><b>Entities, projections and queries.</b> A large payload is stored in pieces: "blob" is a
+ * number that identifies the payload, and "piece" is the number of the piece. The letters E, T, D,
+ * C and I each stand for one {@link FeedIndex}, whose "name" is, for example, a tag or an entity
+ * type.
  *
  * <pre>
- * h slice id              the head record: see {@link EntityHead}
+ * h slice id              the head record, with the id's sequence numbers: see {@link EntityHead}
  * e slice id sequenceNr   an event
  * s slice id ~sequenceNr  a snapshot; the newest comes first
  * d slice id              the durable state
- * p slice blob index      a piece of a large payload: see {@link Blob}
- * g slice id              sweep mark: the id has deleted keys that must still be swept
- * k slice id              hold mark: deleted events still have keys: see {@link HeldEvents}
+ * p slice blob piece      a piece of a large payload: see {@link Blob}
+ * u slice id              staging mark: the id has an unfinished write: see {@link StagedKeys}
  * j slice name            the header of a projection
  * w slice name ...        the other keys of a projection: see {@code ProjectionKeys}
- * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
- * X topic offset slice    the same mark, in the order in which projections look it up
- * q slice id sequenceNr   a removed entity still has event keys: see {@link EntityRemoval}
- * Q topic removal slice   the last swept event of a removed entity: see {@link RemovalMarks}
- * a slice age             only ever deleted, never stored: see {@link EarlierDeletion}
- * i slice                 the last offset of an imported history: see {@link HistoryImport}
- * i slice set offset      a gap in the imported history, which ends at the offset
- * y slice id              a payload of the id was replaced: see {@link ReplacementRules}
- * o slice checksum        the offset of an id's last repair: see {@link RepairFence}
- * z slice offset          the offsets of a restored entity's events: see {@link Undeletion}
- * index name offset       an index entry for an event or a state: see {@link FeedIndex}
- * l ~offset slice         a gap after the offset, from that slice on: see {@link OffsetGaps}
- * r slice offset          an offset that was rejected as the start of a query
+ * E|T|D|C|I name offset   an index entry for an event or a durable state
  * t                       the newest {@link TimeMark}, which maps offsets to times
  * t offset                an earlier time mark, which starts at the offset
- * c                       the offset above which a new leader starts: see {@link WriterHandover}
- * f                       the evicted nodes whose requests are rejected: see {@link FencedNodes}
- * m group key             a key of a group before regrouping: see {@link RegroupedGroupSetup}
+ * </pre>
+ *
+ * <p><b>Deletions.</b> A deletion at first only hides data, and a background <em>sweep</em> drops
+ * its keys later. A <em>removal</em> is a deletion of a whole entity, after which new projections
+ * ignore the entity. The field "removal" is the offset of that deletion, and "tombstone" is the
+ * sequence number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a tag.
+ * The marks with a topic let a projection detect that events were swept before it processed them.
+ *
+ * <pre>
+ * g slice id              sweep mark: the id has deleted data that must still be swept
+ * k slice id              hold mark: the id's deletions of unswept events: see {@link HeldEvents}
+ * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
+ * X topic offset slice    the same mark, in the order in which projections look it up
+ * q slice id tombstone    a removal whose events are not all swept: see {@link EntityRemoval}
+ * Q topic removal slice   the last swept event of a removal: see {@link RemovalMarks}
+ * a slice age             a signal to the replicas: see below and {@link EarlierDeletion}
+ * </pre>
+ *
+ * <p>The key {@code a} is never stored. A batch of writes contains a delete of this key only to
+ * tell the replicas that the data which the batch sweeps was deleted "age" milliseconds ago. The
+ * deadline for erasing that data from the files counts from that time.
+ *
+ * <p><b>Repairs.</b> A repair is an operator's change to an entity's history, such as replacing the
+ * payload of an event. An undeletion writes a deleted entity again, from the backup archive. The
+ * field "checksum" is a checksum of the id.
+ *
+ * <pre>
+ * o slice checksum        the offset of the id's last repair: see {@link RepairFence}
+ * y slice id              the offset of the id's last replacement: see {@link ReplacementRules}
+ * z slice offset          the range of offsets, up to this one, of an {@link Undeletion}'s events
+ * </pre>
+ *
+ * <p><b>Offsets from which no query may resume.</b> A <em>gap</em> is a range of offsets whose
+ * writes, if there were any, have been discarded, for example by a restore. A gap applies to a
+ * range of slices, and "firstSlice" is the first of them. An <em>import</em> copies writes, with
+ * their offsets and gaps, from another store. The number "gapSet" identifies the list of gaps that
+ * an import has copied, so that the gaps of an earlier import can be ignored.
+ *
+ * <pre>
+ * l ~offset firstSlice    a gap that starts after the offset: see {@link OffsetGaps}
+ * r slice offset          a query could not resume from the offset, which must stay rejected
+ * i slice                 the last imported offset and the gapSet: see {@link HistoryImport}
+ * i slice gapSet offset   an imported gap that ends at the offset
+ * </pre>
+ *
+ * <p><b>The group as a whole.</b> When the number of groups changes, a new group may receive such
+ * keys from several old groups. Each "key" is therefore stored under the number of its old "group"
+ * until the keys are merged.
+ *
+ * <pre>
  * n                       the last offset that the group has assigned
- * u slice id              staging mark: the id has an unfinished write: see {@link StagedKeys}
+ * c                       a new leader must assign offsets above this: see {@link WriterHandover}
+ * f                       the evicted nodes whose requests are rejected: see {@link FencedNodes}
  * v                       the newest format version in which keys and values were written
+ * m group key             a key of an old group: see {@link RegroupedGroupSetup}
  * </pre>
  *
  * <p>Every new kind of key must also be added to {@link Regrouping}, which distributes the keys
@@ -122,9 +163,9 @@ public final class Keys {
   }
 
   /**
-   * Returns the key of the id's {@link RepairFence}. The key remains even after the entity has been
-   * deleted and its sequence numbers have been reset to 0. It contains only a checksum of the id,
-   * so that it does not keep the id itself on disk.
+   * Returns the key that stores the offset of the id's last repair (see {@link RepairFence}). This
+   * key outlives a deletion of the entity and a reset of its sequence numbers. It therefore
+   * contains only a checksum of the id, so that the id of a deleted entity does not stay on disk.
    */
   byte[] repairMark() {
     var checksum = new CRC32C();

@@ -68,13 +68,15 @@ public final class MutationBuilder {
     REPEAT,
     /**
      * The writer executes the request again, as for {@link #REPEAT}, and submits a {@link Sweep}
-     * afterward, even if the repeated request is rejected.
+     * afterward. It does so even if the repeated request is rejected, because the change that is
+     * already committed may have left background work.
      */
     REPEAT_AND_SWEEP,
     /**
-     * The request is a read of a view (the read model of a projection), and a large change of that
-     * view has been applied only in part. The read commits nothing. The writer first runs a {@link
-     * Sweep} that finishes the large change, and then executes the read again.
+     * The request is a read of a view (the read model of a projection) whose rows are only partly
+     * updated. This happens while a large commit of the projection is being applied to the rows in
+     * several Raft commands. The read commits nothing. The writer first runs a {@link Sweep} that
+     * updates the remaining rows, and then executes the read again.
      */
     WAIT;
 
@@ -99,7 +101,8 @@ public final class MutationBuilder {
    * Creates a builder for one change.
    *
    * @param floor all offsets assigned to the change are higher than this offset
-   * @param slice the slice of the request, which becomes part of each assigned offset
+   * @param slice the Pekko slice (0 to 1023) of the request, which becomes part of each assigned
+   *     offset
    * @param now the time of the write, in milliseconds since 1970
    * @param maxBytes the maximum size of a step
    * @param format the newest format version that may be written
@@ -146,8 +149,8 @@ public final class MutationBuilder {
   }
 
   /**
-   * Returns the newest format version that this change may use. A rule must check this value before
-   * it writes data in any format that is newer than the oldest supported format.
+   * Returns the newest format version that this change may use. Code that adds mutations must check
+   * this value before it writes data in any format that is newer than the oldest supported format.
    */
   int format() {
     return format;

@@ -15,11 +15,12 @@ import java.util.Optional;
 /**
  * Records the offsets that are not part of a slice's history, so that a query that tries to resume
  * from such an offset can be rejected. An offset is the position of a write in the order of all
- * writes, and is derived from the clock.
+ * writes. It is derived from the clock, and also encodes the slice of the write. Each Raft group of
+ * the event store holds a range of slices.
  *
  * <p>A restore or a loss-of-quorum recovery discards the latest writes. A query or projection may
  * already have read those writes, and would silently continue with inconsistent state if it were
- * allowed to resume. An offset counts as foreign to the history in two cases:
+ * allowed to resume. An offset is not part of the history in two cases:
  *
  * <ul>
  *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one
@@ -27,22 +28,28 @@ import java.util.Optional;
  *       assigns a group's offsets.) Every new writer records such a gap, whether or not writes were
  *       discarded. The gap after a restore is therefore recorded by the first writer of the
  *       restored group.
- *   <li>The offset has been rejected before. After a clock fault, the offsets of the discarded
- *       history may lie in the future. Such an offset is at first rejected for being above the
- *       group's last offset. The rejection is stored, because the group's own writes will pass the
- *       offset later.
+ *   <li>The offset has been rejected before. If the clock was ahead, the offsets of discarded
+ *       writes may lie in the future, beyond the gap. Such an offset is at first rejected because
+ *       it is above the group's last offset. The group's new writes will pass it later, so the
+ *       rejection has to be stored.
  * </ul>
  *
- * <p>For example, if a restored group ends at offset 500 and its next write gets offset 900, a
- * query that resumes from offset 620 is rejected.
+ * For example, if a restored group ends at offset 500 and its next write gets offset 900, a query
+ * that resumes from offset 620 is rejected.
+ *
+ * <p>A slice may begin with an <em>imported history</em>: writes that were copied, with their
+ * offsets, from another journal or event store (see {@link HistoryImport}). That history may have
+ * gaps of its own. The offsets that are {@linkplain Offsets#reservedAfter left unused} after its
+ * end also count as a gap.
  */
 public final class OffsetGaps {
   private OffsetGaps() {}
 
   /**
-   * The offsets above {@code after} and up to {@code to}, for an inclusive range of slices. A gap
-   * recorded by a writer names all slices, but applies only to the slices of the writer's own
-   * group. A {@link Regrouping} therefore narrows each gap with {@link #within} before it moves the
+   * The offsets above {@code after} and up to {@code to}, for an inclusive range of slices. A
+   * writer records its gap with the range of all slices, although the gap applies only to the
+   * slices of the writer's own group. A {@link Regrouping}, which redistributes the slices among a
+   * different number of groups, therefore narrows each gap with {@link #within} before it moves the
    * gap to another group.
    */
   record Gap(long after, long to, int firstSlice, int lastSlice) {
@@ -97,10 +104,14 @@ public final class OffsetGaps {
   }
 
   /**
-   * Returns true if an offset lies in a gap of its slice, or has been rejected before.
+   * Returns true if an offset lies in a gap of the slice that it encodes, or has been rejected
+   * before. An offset in the imported history, or in the unused range after it, is checked against
+   * the gaps of the import. Any later offset is checked against the gaps that the writers have
+   * recorded.
    *
-   * <p>The gaps are stored with the latest first, and the gaps of one slice do not overlap. Only
-   * the first gap of the slice that starts below the offset therefore has to be checked.
+   * <p>The writers' gaps are stored with the latest first, and the gaps of one slice do not
+   * overlap. Only the first gap of the slice that starts below the offset therefore has to be
+   * checked.
    */
   static boolean contain(ReadHandle handle, long offset) {
     var slice = Offsets.sliceOf(offset);
@@ -127,10 +138,12 @@ public final class OffsetGaps {
   }
 
   /**
-   * Returns all gaps of a slice, including those of an imported history.
+   * Returns all gaps of a slice, including those of an imported history, for an export of the event
+   * store.
    *
-   * @param end the offset of the last write in the whole event store. The range between this
-   *     group's last write and {@code end} is also returned as a gap
+   * @param end the offset of the last write in the whole event store. The export contains no write
+   *     of this slice between this group's last write and {@code end}, so that range is also
+   *     returned as a gap
    */
   static List<OffsetRange> of(ReadHandle handle, int slice, long end) {
     var importedTo = HistoryImport.lastOffset(handle, slice);

@@ -10,9 +10,11 @@ import java.util.function.BiPredicate;
 
 /**
  * A {@link ReadHandle} that shows the data of another handle as if some additional changes had been
- * applied. The changes are kept in memory and are never stored. For example, an export uses this
- * class to read a view (the read model that a projection fills) as it will be once an unfinished
- * large change has been applied. Not thread-safe.
+ * applied. The changes are kept in memory and are never stored. Not thread-safe.
+ *
+ * <p>For example, a commit to a view (the read model that a projection fills) is applied in several
+ * steps if it is too large for one Raft command. An export that finds such a commit half applied
+ * uses this class to read the view as it will be after the last step.
  */
 public final class OverlayHandle implements ReadHandle {
   private final ReadHandle stored;

@@ -17,8 +17,9 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  */
 public interface ProjectionDecider {
   /**
-   * Reads the data that a request needs, and returns the decision that produces the request's
-   * result and mutations. See {@link RequestRules} for the two phases of a request.
+   * Performs the first of the two phases of a request, which reads the stored data that the request
+   * needs. The returned decision is the second phase. The group's writer applies it to produce the
+   * request's result and mutations, without reading from disk. See {@link RequestRules}.
    */
   RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle);
 

@@ -55,9 +55,13 @@ final class RegroupedGroupSetup {
 
     /**
      * Returns the gaps of this old group, which are the ranges of offsets from which no query may
-     * resume. {@code end} is the last offset of the new group. If the old group's last offset is
-     * lower, the range from there to {@code end} is an additional gap, because the old group's
-     * slices have no writes in it.
+     * resume. {@code end} is the last offset of the new group.
+     *
+     * <p>If the old group's last offset is lower than {@code end}, the range between the two is an
+     * additional gap. The old group rejected a query that resumed above its last offset, because
+     * such an offset may belong to a write that a restore has discarded. The new group's last
+     * offset is higher, so it needs the gap to keep rejecting these offsets for the old group's
+     * slices.
      */
     Stream<Gap> gapsUpTo(long end) {
       return Stream.concat(
@@ -134,12 +138,16 @@ final class RegroupedGroupSetup {
   }
 
   /**
-   * Returns a value from which the caller can compute an upper bound for the offsets that the old
-   * groups can have assigned by the given time, in microseconds since 1970. An offset is normally
-   * derived from the time of its write, so the bound is the higher of the result and the offset
-   * that corresponds to the given time. The result itself covers only the offsets that the old
-   * groups have stored, and future offsets of a group that runs ahead of the clock after a clock
-   * fault (see {@link TimeMark#boundAt}).
+   * Returns an upper bound for the offsets that the old groups can have assigned by the given time,
+   * except for offsets that follow the clock. An offset is normally derived from the time of its
+   * write, so the caller must take the higher of the result and the offset that corresponds to
+   * {@code nowMicros}.
+   *
+   * <p>The result covers the offsets that the old groups have stored. It also covers a group whose
+   * offsets have been ahead of the actual time since a clock fault: the result assumes that this
+   * group has kept writing with the same lead until the given time (see {@link TimeMark#boundAt}).
+   *
+   * @param nowMicros the time in microseconds since 1970
    */
   long offsetBound(long nowMicros) {
     var bound = 0L;

@@ -18,6 +18,11 @@ import java.util.TreeMap;
  * writes (their positions in the order of all writes) do not change, so queries and projections can
  * continue where they were.
  *
+ * <p>The first byte of a key is a letter that identifies its kind. {@link Keys} lists the letters.
+ * Most keys contain their slice. The exception is an <em>index entry</em>, by which queries find an
+ * event or a durable state, for example by tag (see {@link FeedIndex}). Its key ends with an
+ * offset, and its value contains the persistence id, which determines the slice.
+ *
  * <p>A few keys describe a whole group, such as its last offset. These keys are <em>set aside</em>:
  * they are copied, under a special prefix, to each new group that shares a slice with their old
  * group, and {@link #finish} merges them (see {@link RegroupedGroupSetup}). The copies are not
@@ -85,10 +90,10 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
             partsWith(key, parts).forEach(part -> part.delete(key));
           }
         });
-    // Each write in the changes has a write marker, which records the time of the write. Copy the
-    // first of these markers into each non-empty part. A new group must erase the bytes of deleted
-    // data from its files within a deadline, which it counts from the marker's time. The first
-    // write is not later than any of the deletions, so the deadline is never extended.
+    // A new group must erase the bytes of deleted data from its files within a deadline. It counts
+    // the deadline from a write marker, which records the time of a write. The changes may contain
+    // several writes, each with its own marker. Copy the first marker into each non-empty part. No
+    // deletion is older than that marker, so no deadline is extended.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
@@ -108,9 +113,14 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   }
 
   /**
-   * Returns {@link RegroupedGroupSetup#offsetBound} for the new group that {@code handle} reads.
-   * The value is computed from the keys that were set aside, so it is available before {@link
-   * #finish} has written the new group's own group-wide keys.
+   * Returns an upper bound for the offsets that the old groups can have assigned by {@code
+   * nowMicros}, for the new group that {@code handle} reads. Offsets are normally derived from the
+   * clock, and the result covers only the offsets that are stored or that run ahead of the clock.
+   * The caller must therefore take the maximum of the result and the offset that corresponds to
+   * {@code nowMicros}. See {@link RegroupedGroupSetup#offsetBound}.
+   *
+   * <p>The value is computed from the keys that were set aside, so it is available before {@link
+   * #finish} has been called.
    */
   public static long offsetBound(ReadHandle handle, long nowMicros) {
     return RegroupedGroupSetup.read(handle).offsetBound(nowMicros);

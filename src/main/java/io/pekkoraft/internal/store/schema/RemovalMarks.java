@@ -23,23 +23,24 @@ import java.util.function.Predicate;
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity in such a way that
  * projections that start later ignore the entity. A <em>sweep</em> then drops the keys of the
- * entity's events. For each removal and each {@link FeedTopic} (what a query selects, such as a
- * tag), a mark records the offset of the last swept event. An offset is a position in the order of
- * all writes. A projection has a gap if it started before the removal and has not processed that
- * event.
+ * entity's events. There is one removal mark for each removal and each {@link FeedTopic} (what a
+ * query selects, such as a tag). It holds two offsets, which are positions in the order of all
+ * writes: the offset of the removal, and the offset of the topic's last swept event. A projection
+ * has a gap if it started before the removal and has not processed that event.
  *
- * <p>{@link DeletionMarks} merges the marks of all entities of a slice into one mark for each
- * topic, but removal marks cannot be merged in that way. A merged mark could combine a late event
- * of an old removal with the offset of a new removal. A projection that started between the two
- * removals would then be told of a gap, although it ignores the first entity. The marks are ordered
- * by the offset of the removal, so a new projection does not have to read the marks of earlier
- * removals.
+ * <p>Events that are deleted without a removal get a <em>deletion mark</em> instead ({@link
+ * DeletionMarks}). For each slice and topic, all entities share one deletion mark, which holds the
+ * highest offset of their swept events. Removals cannot share a mark in that way. A shared mark
+ * could take its event offset from an entity that was removed earlier, and its removal offset from
+ * an entity that was removed later. A projection that started between the two removals could then
+ * be told of a gap, although it ignores the first entity.
  *
- * <p>An older projection would still have to read the mark of every removal after its offset, for
- * each page that it fetches and for each status request. To avoid this, the sweep also updates an
- * ordinary {@link DeletionMarks deletion mark} under a {@linkplain #summaryOf summary topic}. If no
- * summary mark is above the projection's offset, the projection has processed all swept events of
- * removed entities, and the individual marks are not read.
+ * <p>Removal marks are ordered by the offset of the removal, so a new projection does not have to
+ * read the marks of earlier removals. An older projection would still have to read the mark of
+ * every removal after its offset, for each page of events that it fetches. To avoid this, the sweep
+ * also updates a deletion mark under a separate {@linkplain #summaryOf summary topic}. If no such
+ * mark is above the projection's offset, the projection has processed all swept events of removed
+ * entities, and the removal marks are not read.
  */
 final class RemovalMarks {
   /**
@@ -63,7 +64,7 @@ final class RemovalMarks {
 
   /**
    * Adds the mutation that stores a removal mark. A later batch of the same sweep may overwrite the
-   * mark, which is correct because that batch removes later events.
+   * mark, which is correct because that batch sweeps events with higher offsets.
    */
   static void put(DeletionMark mark, Mutations.Builder changes) {
     changes.put(
@@ -93,8 +94,12 @@ final class RemovalMarks {
   /**
    * Answers a {@link FindSharedRemoval} request: returns true if an entity that was removed within
    * the requested range of offsets had events with the requested tag and also events with one of
-   * the other tags. The result is also true if the search would need more than {@link #MAX_READS}
-   * reads.
+   * the other tags.
+   *
+   * <p>A projection asks this if it started to read the other tags at the beginning of the range,
+   * and starts to read the requested tag at its end. It would receive the events of such an entity
+   * under the other tags, but not under the requested tag, which is a gap. So that no gap goes
+   * unnoticed, the result is also true if the search would need more than {@link #MAX_READS} reads.
    */
   static boolean findShared(FindSharedRemoval request, ReadHandle handle) {
     var search = new SharedRemovalSearch(request, handle);

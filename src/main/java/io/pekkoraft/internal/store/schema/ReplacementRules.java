@@ -14,9 +14,9 @@ import org.apache.pekko.Done;
  * entity. The event keeps its sequence number and its offset.
  *
  * <p>If the request asks for it, the snapshots that include the event are deleted as well. That may
- * need several batches, so the snapshots are deleted first, and the event is replaced last. A
- * recovery therefore never sees the new event together with a snapshot that was computed from the
- * old event.
+ * need several Raft commands, so the snapshots are deleted first, and the event is replaced last.
+ * An entity that recovers therefore never sees the new event together with a snapshot that was
+ * computed from the old event.
  */
 final class ReplacementRules {
   private ReplacementRules() {}

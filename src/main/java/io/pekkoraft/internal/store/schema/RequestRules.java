@@ -49,10 +49,13 @@ public final class RequestRules {
   private RequestRules() {}
 
   /**
-   * Decides a request that needs no stored data other than the id's head record ({@link
-   * EntityHead}), and returns empty for any other request. The writer calls this method on its own
-   * thread, which must not be occupied for long. The result is therefore also empty for a large
-   * append, because measuring its size takes a long time.
+   * Decides a request that needs no stored data other than the head record of its persistence id,
+   * and returns empty for any other request. The head record ({@link EntityHead}) holds the id's
+   * sequence numbers and the revision of its durable state.
+   *
+   * <p>The writer calls this method on its own thread, which must not be occupied for long. The
+   * result is therefore also empty for a large append, because checking it against the size limit
+   * requires measuring each of its events.
    */
   public static Optional<RequestDecision<?>> decideFromHead(IdRequest<?> request, EntityHead head) {
     if (request instanceof Append append
@@ -78,11 +81,13 @@ public final class RequestRules {
    * least one request is decided. The method stops early once it has read about 1 MiB, which limits
    * both the memory that it holds and the time for which it occupies its thread.
    *
-   * @param isOnlyGroup true if the event store has only this group. The read handle then contains
-   *     all projections, so a deletion can immediately remove the events that the projections have
-   *     processed
-   * @param reservations returns, for the index of a request, the callback that implements {@link
-   *     ReadHandle#reserve} for that request
+   * @param isOnlyGroup true if the event store has only this group. Deleted events are hidden at
+   *     once, but their keys are kept while a projection still has to process them. With a single
+   *     group, the read handle shows the progress of all projections, so a deletion can immediately
+   *     remove the keys that they no longer need. With several groups, a background task removes
+   *     the keys later
+   * @param reservations returns, for the index of a request, the callback that reserves memory
+   *     before that request reads a large value; see {@link ReadHandle#reserve}
    */
   public static List<Decided> decideSome(
       List<? extends EventRequest<?>> requests,
@@ -228,10 +233,11 @@ public final class RequestRules {
         if (request instanceof Sweep) {
           return withoutHead(projections.sweep(projection.get(), handle));
         }
-        // Reject all other entity requests for the persistence id that stands for a projection. A
-        // projection uses the same key as an entity to mark a pending sweep (the background removal
-        // of deleted keys). An entity deletion would remove that mark, and the keys of the
-        // projection's deleted rows would then never be removed.
+        // Reject all other entity requests for the persistence id that stands for a projection.
+        // Both entities and projections mark a pending sweep (the background removal of deleted
+        // keys) with a key that is derived from the id. An entity deletion with this id would
+        // remove the projection's mark, and the keys of the projection's deleted rows would then
+        // never be removed.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
       var head = EntityHead.require(handle, id);

@@ -83,8 +83,8 @@ public final class StagedKeys {
   }
 
   /**
-   * Stages the pieces of a blob. The value of each piece is the encoded form of the corresponding
-   * element of {@code contents}.
+   * Stages a blob that holds mutations which are to be applied later. Each element of {@code
+   * contents} is encoded and stored as the value of one piece.
    */
   public void addPieces(Blob blob, List<Mutations> contents) {
     blobs.add(blob);

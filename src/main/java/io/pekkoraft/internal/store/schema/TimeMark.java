@@ -19,29 +19,35 @@ import java.util.Optional;
  * <p>Each offset contains a time in microseconds. After a clock fault, however, that time may be
  * far ahead of the actual time of the write, because offsets must never decrease (see {@code
  * HybridClock}). A separate index by time would cost an additional key for each event. A group
- * therefore stores only the difference, called the <em>bias</em>, and stores it only when it
- * changes. For example, within a mark whose bias is one hour, the events since 10:00 are those
- * whose offsets contain 11:00 or later. {@link TimeSearch} performs this conversion.
+ * therefore stores only the difference between the time in an offset and the time of the write,
+ * called the <em>bias</em>, and stores it only when it changes. For example, within a mark whose
+ * bias is one hour, the events since 10:00 are those whose offsets contain 11:00 or later. {@link
+ * TimeSearch} performs this conversion.
  *
- * <p>The bias is measured against the <em>baseline time</em>, which is the time confirmed by a
- * majority of the nodes (the <em>cluster time</em>), except that it follows a sudden jump of the
- * clocks only after a delay. See {@link ClusterClock}.
+ * <p>The {@link ClusterClock} provides two times. The <em>cluster time</em> is the time that a
+ * majority of the nodes confirms, and is used for the timestamps of writes. The <em>baseline
+ * time</em> is normally the same, but follows a sudden jump of the clocks only after a delay. The
+ * bias is measured against the baseline time. A <em>baseline</em> is a period in which the baseline
+ * time runs without a jump. A new baseline starts when the whole cluster starts, and when the
+ * baseline time follows a jump.
  *
- * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When
- * the open mark no longer describes a new write, the group's writer closes the mark and opens
- * another. With correct clocks, that happens once after each start of the whole cluster. A closed
- * mark is valid in any group, so a {@link Regrouping} copies the marks along with the events.
+ * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When a
+ * new write has a different bias, jump or baseline, the group's writer closes the mark and opens
+ * another. With correct clocks, only the baseline changes, so that happens once after each start of
+ * the whole cluster. A closed mark is valid in any group, so a {@link Regrouping} copies the marks
+ * along with the events.
  *
  * @param first the first offset of the range
  * @param last the last offset of the range, or {@link #OPEN}
  * @param bias the number of microseconds by which an offset is ahead of the baseline time of its
  *     write. The true value may be up to {@link #PRECISION_MICROS} larger, so a query may start too
  *     early, but not too late
- * @param jump the number of microseconds by which the timestamps of the writes are ahead of the
+ * @param jump the number of microseconds by which the cluster time of the writes is ahead of the
  *     baseline time, rounded up. It is 0 unless the cluster time had jumped and the baseline time
- *     had not followed yet
- * @param baselineStart identifies the baseline that was in effect; see {@link
- *     ClusterClock.Moment#baselineStart}
+ *     had not followed yet. A search needs this value because either of the two times may be the
+ *     correct one
+ * @param baselineStart the time at which the baseline of the writes started, which identifies that
+ *     baseline; see {@link ClusterClock.Moment#baselineStart}
  */
 public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;
@@ -59,10 +65,11 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-    // HybridClock, which generates the offsets, keeps them ahead of the time by a multiple of
-    // BIAS_STEP_MICROS. If the bias is close to such a multiple, the offsets advance with the time
-    // and the bias stays constant. Otherwise the offsets are further ahead than intended and cannot
-    // go back, so they barely advance, and the bias shrinks as the time catches up.
+    // HybridClock generates the offsets from the time plus a multiple of BIAS_STEP_MICROS. That
+    // multiple is normally 0. After a clock fault has pushed the offsets ahead, it lets them keep
+    // advancing with the time. If the bias is close to such a multiple, the bias therefore stays
+    // constant. Otherwise the offsets are further ahead than intended and cannot go back, so they
+    // barely advance, and the bias shrinks as the time catches up.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
     // Add margins, so that a new mark also fits the following writes.
     var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;

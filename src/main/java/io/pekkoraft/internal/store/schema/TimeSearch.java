@@ -19,28 +19,33 @@ import java.util.PriorityQueue;
  * time in microseconds.
  *
  * <p>The search uses the group's {@link TimeMark}s. Each mark covers a range of offsets, and
- * records the <em>bias</em> by which these offsets are ahead of the times of their writes. Normally
- * the search adds a mark's bias to the requested time, and selects the mark's offsets from that
- * point on.
+ * records the <em>bias</em> by which these offsets are ahead of the times of their writes. The bias
+ * can be large after a clock fault, because offsets never decrease. Normally the search adds a
+ * mark's bias to the requested time, and selects the mark's offsets from that point on.
  *
  * <p>That method would give wrong results for a mark that was written while the clocks were wrong.
- * Such a mark is recognized because its times lie in the future, or before the times of the
- * preceding marks. For such a mark, the search uses the <em>baselines</em> of the {@link
- * ClusterClock}. A baseline is the reference from which the nodes compute the time. A new baseline
- * starts when the whole cluster starts, or when the nodes accept a jump of their clocks, and each
- * mark records the baseline under which it was written. The writes of a wrong mark are treated as
- * if they had been made when the next baseline started, which is the latest time at which they can
- * have been made. When in doubt, a query therefore delivers an event that is too old rather than
- * omitting an event that is new enough.
+ * Such a mark is recognized because its times lie in the future at the time of the search, or
+ * before the times of the preceding marks.
+ *
+ * <p>For such a mark, the search uses the <em>baselines</em> of the {@link ClusterClock}. A
+ * baseline is a reading of the wall clocks from which the nodes count the time with their monotonic
+ * clocks. If the wall clocks jump, the nodes keep counting from the old baseline until they
+ * <em>accept</em> the jump as correct, normally after 15 minutes. A new baseline starts then, and
+ * also when the whole cluster starts. Each mark records the baseline under which it was written.
+ *
+ * <p>The writes of a wrong mark are treated as if they had been made when the next baseline
+ * started, which is the latest time at which they can have been made. When in doubt, a query
+ * therefore delivers an event that is too old rather than omitting an event that is new enough.
  *
  * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at
  * 09:30 with correct clocks. A query from 09:20 receives all events of that half hour, and a query
  * from 09:40 receives none of them.
  *
- * <p>After a {@link Regrouping}, a group has the marks of several old groups, and these marks
- * overlap. If one mark was written from 10:00 to 12:00 and another from 10:01 to 11:00, the second
- * mark starts later and ends earlier, although no clock was set back. A mark is therefore compared
- * only with the marks whose offset ranges end before its own range starts.
+ * <p>After a {@link Regrouping} (a restore into a different number of groups), a group has the
+ * marks of several old groups, and these marks overlap. If one mark was written from 10:00 to 12:00
+ * and another from 10:01 to 11:00, the second mark starts later and ends earlier, although no clock
+ * was set back. A mark is therefore compared only with the marks whose offset ranges end before its
+ * own range starts.
  */
 final class TimeSearch {
   /**
@@ -101,8 +106,7 @@ final class TimeSearch {
               && reached <= nextBaseline
               && nextBaseline != Long.MAX_VALUE;
       // Treat a mark in the future as wrong only if the requested time is not in the future too. If
-      // both are in the future, the clock that supplied the present time may be the one that is
-      // wrong.
+      // both appear to be in the future, request.presentMicros() may be too early instead.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
         // The times in this mark are wrong. It is only known that its writes precede the next
         // baseline, so select either all of them or none.

@@ -16,9 +16,10 @@ import java.util.Optional;
  * event group is a Raft group that stores a share of the event store's entities. Its
  * <em>writer</em> is the actor on the leader's node that validates requests and proposes batches of
  * writes. The writer gives each write an <em>offset</em>, which is the write's position in the
- * order of all writes to the event store. The writer reads this state when it starts, so that it
- * can continue the sequence of offsets and complete any unfinished work. The static methods read
- * and write some of the underlying keys.
+ * order of all writes to the event store.
+ *
+ * <p>The writer reads this state when it starts, so that it can continue the sequence of offsets
+ * and complete any unfinished work. The static methods read and write some of the underlying keys.
  *
  * @param formatVersion the newest version of the storage format that any writer has used, or 0 in
  *     an empty group
@@ -29,9 +30,12 @@ import java.util.Optional;
  *     above both
  * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
  *     The new writer must write them before anything else
- * @param unswept the persistence ids that need a {@link Sweep} to remove the keys of deleted data
- * @param holdsEvents whether any id has deleted events that still have keys (see {@link
- *     HeldEvents})
+ * @param unswept the persistence ids whose deleted data is hidden from readers, but still has keys
+ *     that can be removed now. The new writer starts a {@link Sweep} for each id to remove these
+ *     keys
+ * @param holdsEvents whether the group still stores any deleted events. Such events are kept for a
+ *     limited time if a projection has not processed them yet (see {@link HeldEvents}), so the new
+ *     writer must check later whether it can remove them
  * @param fenced the nodes that have been evicted from the cluster, and whose requests the group
  *     therefore rejects
  * @param timeMark the newest record of how the group's offsets map to times, if there is one

@@ -37,7 +37,7 @@ final class KeyCheck implements ScrubCheck {
   /**
    * Creates a check that starts at the key {@code first}.
    *
-   * @param spans compares the span that starts at the given key
+   * @param spans a function that receives a key, and compares the span that starts at that key
    * @param position called with the key at which a later check must resume, or with an empty key
    *     once the last span has been compared. The resume key never advances past a span that
    *     differed, because the later check would then miss the difference

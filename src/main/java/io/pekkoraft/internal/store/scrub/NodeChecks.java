@@ -115,9 +115,9 @@ record NodeChecks(
   }
 
   private ScrubCheck compareKeys(Replica replica) {
-    // The start position records the number that identifies the replica's current database. If a
-    // copy from another node replaces that database meanwhile, the copy has another number, so the
-    // result of this comparison does not mark the copy as verified.
+    // The variable "start" includes the number that identifies the replica's current database. If a
+    // copy from another node replaces that database during the comparison, the copy has another
+    // number, so the result of this comparison does not mark the copy as verified.
     var start = position.keysOf(replica, now());
     return new KeyCheck(
         Bytes.wrap(start.nextKey()),

@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * space is short, the healthy quorum alone is sufficient.
  *
  * <p>A database that is <em>outvoted</em> has valid checksums, but its data differs from the
- * majority. Its data may still be the correct version, so it is not deleted until it has been
- * released, either by an operator or by an erasure. An erasure removes the bytes of deleted data
- * from all files of the node, and the quarantined files may contain such data.
+ * majority. Its data may still be the correct version, so it is kept until an operator or an
+ * erasure allows its deletion. An erasure removes the bytes of deleted data from all files of the
+ * node, and the quarantined files may contain such data.
  */
 final class QuarantineWatch implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One call of {@link #compare} covers one <em>span</em>, which is a range of keys of limited
  * size. The protocol has two requests. {@link Pin} makes another replica open ("pin") a read
- * handle, which is a snapshot of its database, and {@link Read} asks for the digest of the span as
- * of a particular batch of writes. {@link SpanComparison} describes the details.
+ * handle, which is a snapshot of its database. The handle also records the batches of writes that
+ * follow, so that all replicas can be read as of the same batch. {@link Read} asks for the digest
+ * of the span as of that batch. {@link SpanComparison} describes the details.
  *
  * <p>A node draws conclusions only about its own replicas, so no request changes the data of
  * another node. Thread-safe; no method blocks.

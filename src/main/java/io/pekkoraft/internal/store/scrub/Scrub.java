@@ -23,16 +23,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * other nodes ({@link ReplicaComparison}). A check that cannot be completed, for example because
  * other nodes are down, is repeated. After a restart, the node continues the interrupted pass.
  *
- * <p>By default, a pass starts every 24 hours and reads 2 MiB/s. If there is more than 84 GiB to
- * read, {@link ScrubSchedule} raises the rate, up to a maximum, so that the pass still finishes
- * within 12 hours. Thread-safe.
+ * <p>By default, a pass starts every 24 hours and reads 2 MiB/s. It aims to finish in half of that
+ * interval, which is enough for 84 GiB. If there is more to read, {@link ScrubSchedule} raises the
+ * rate, up to a maximum. This class is thread-safe.
  */
 public final class Scrub {
   static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
 
   /**
-   * The maximum delay before the first pass starts, and before checks that could not be completed
-   * are repeated.
+   * The delay before the first pass starts, and before checks that could not be completed are
+   * repeated. If the configured interval is shorter, the interval is used instead.
    */
   static final Duration SOON = Duration.ofMinutes(5);
 

@@ -20,8 +20,9 @@ interface ScrubCheck {
   Next step(IntConsumer onRead) throws IOException;
 
   /**
-   * Returns true if the check has verified its data successfully, and false if the check must be
-   * repeated. The value is meaningful only after the last step.
+   * Returns true if the check has confirmed that its data is intact. Returns false if it has found
+   * corruption or could not reach a verdict. In both of these cases, the check is repeated later.
+   * The value is meaningful only after the last step.
    */
   boolean hasResult();
 }

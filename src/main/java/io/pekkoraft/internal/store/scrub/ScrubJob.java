@@ -56,8 +56,9 @@ final class ScrubJob implements BackgroundJob {
     COPIES,
 
     /**
-     * Checks a damaged write-ahead log again. The check repairs the log once the node's peers have
-     * taken snapshots that replace the damaged part.
+     * Checks this node's damaged write-ahead log again. The Raft peers that run on this node keep
+     * their entries in that log. Once they have taken new snapshots, they no longer need the
+     * damaged part, and the check can repair the log.
      */
     DAMAGED_WAL
   }
@@ -90,8 +91,9 @@ final class ScrubJob implements BackgroundJob {
   private final Deque<CheckSequence> requested = new ArrayDeque<>();
 
   /**
-   * The age and the unfinished checks of the pass that was loaded at startup. If periodic passes
-   * are disabled, these values are saved again unchanged.
+   * The state of the pass that was loaded at startup: how long the node has run since that pass
+   * started, and which checks are unfinished. If periodic passes are disabled, this state is saved
+   * again unchanged.
    */
   private final ScrubPosition.Pass saved;
 

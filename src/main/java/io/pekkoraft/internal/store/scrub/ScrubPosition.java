@@ -32,7 +32,10 @@ final class ScrubPosition {
 
   private final NodeStore store;
 
-  /** The progress of the unfinished file checks, by the name of the replica. */
+  /**
+   * The progress of each unfinished verification of a replica's SST files, by the name of the
+   * replica.
+   */
   private final Map<String, TablePlace> tables = new TreeMap<>();
 
   private final Map<String, KeyPlace> keys = new TreeMap<>();
@@ -135,9 +138,10 @@ final class ScrubPosition {
 
   /**
    * Saves the position to its file. The key at which a comparison continues may belong to data that
-   * has since been deleted, so the file stores the last existing key before that key instead. The
-   * erasure, which removes the bytes of deleted data from the node's files, relies on this to
-   * remove deleted keys from this file too.
+   * has since been deleted, so the file stores the last existing key before that key instead.
+   *
+   * <p>The bytes of deleted data must be erased from all of the node's files, including this one.
+   * The node achieves that by making the scrub save its position again.
    */
   void save(Pass pass) {
     var existing = new TreeMap<String, KeyPlace>();

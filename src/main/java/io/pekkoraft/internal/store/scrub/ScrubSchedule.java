@@ -9,7 +9,8 @@ import java.util.Optional;
 
 /**
  * Decides when a pass of the {@link Scrub} starts, how fast it reads, and whether it is late. A
- * pass is one verification of all the node's data.
+ * pass is one verification of all the node's data. It consists of named <em>checks</em>, each of
+ * which verifies a part of the data.
  *
  * <p>The schedule counts only the time during which the node is running, so a wrong wall clock
  * cannot postpone a pass. Not thread-safe.

@@ -88,9 +88,9 @@ public final class ScrubStatus implements Extension {
 
   /**
    * Returns the directories of the quarantined databases (replica databases that were taken out of
-   * service) whose data differed from the majority of their group. The node keeps these directories
-   * until they are released, either by an operator or by an erasure, which removes the bytes of
-   * deleted data from the node's files.
+   * service) whose data differed from the majority of their group. Their data may still be the
+   * correct version, so the node keeps them until an operator or an erasure allows their deletion.
+   * An erasure removes the bytes of deleted data from all files of the node.
    */
   public List<String> outvoted() {
     return outvoted;

@@ -110,9 +110,9 @@ record SpanComparison(
     var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
     Predicate<Collection<Answer<Digest>>> confirm =
         some -> verdict(own, some) == ComparisonResult.SOUND;
-    // The cost is the number of bytes that count toward the scrub's limit on the read rate. Count
-    // the span once for each replica, because each of the other nodes runs comparisons too, for
-    // which this node may have to read the same amount.
+    // The cost is the number of bytes that count toward the scrub's limit on this node's read rate.
+    // The other replicas run their own comparisons, and may ask this node to read the same span for
+    // them. To allow for those reads, count the span once for each replica.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
         .thenCompose(

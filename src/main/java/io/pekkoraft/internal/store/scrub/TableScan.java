@@ -21,9 +21,9 @@ import java.util.zip.CRC32C;
  * <p>A corrupt table stops the replica, just as if an ordinary read had found the corruption, and
  * makes the scan throw. {@link #damage} is therefore always empty.
  *
- * <p>The tables are read from newest to oldest. A scan that is interrupted and resumed therefore
- * ignores tables that were written in the meantime, which could otherwise prevent it from ever
- * finishing.
+ * <p>The tables are read from newest to oldest, and a resumed scan continues with the tables that
+ * are older than the last verified one. It therefore ignores tables that were written in the
+ * meantime, which could otherwise prevent it from ever finishing.
  */
 final class TableScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;

@@ -25,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the data of an event store replica from another node. A replica needs such a copy if its
- * own data is older than the oldest log entry that its leader still has. The leader then offers a
- * Raft snapshot, which the replica's peer can install only once the replica has the data up to the
- * snapshot's batch of writes.
+ * Copies the data of an event store replica from another node. A replica stores the numbered
+ * batches of writes that its <em>peer</em> (its Raft actor) applies. It needs a copy if its own
+ * data is older than the oldest log entry that its leader still has. The leader then offers a Raft
+ * snapshot, which names a batch but does not contain the data. The peer can install the snapshot
+ * only once the replica has all data up to that batch.
  *
  * <p>Copying a large replica can take an hour, during which the group may write tens of GB and
  * change its leader. No two replicas have identical files, so the download stays with one
@@ -94,6 +95,8 @@ final class CheckpointDownload {
 
   /**
    * The highest number of bytes of the current checkpoint that have been on the local disk so far.
+   * The actual number can be lower, because a retry fetches a partly received file again from its
+   * first byte.
    */
   private long copiedBytes;
 
@@ -266,11 +269,17 @@ final class CheckpointDownload {
    * has not repeated its request for some time. The download waits longer if the replica does not
    * have the requested data yet.
    *
-   * @param position the replica's last stored batch, or empty while the local peer is not running
+   * <p>The download ends at once if it has no unfinished copy on disk and no running peer has
+   * requested it. This happens if the replica has been removed from this node. It also happens when
+   * the node starts, because the queue then creates a download for every replica to look for
+   * unfinished copies.
+   *
+   * @param position the last batch that the local peer has applied, or empty while that peer is not
+   *     running
    */
   private boolean isSuperfluous(Optional<BatchPosition> position) {
     if ((position.isEmpty() || request.isEmpty()) && replica.unfinishedCopy().isEmpty()) {
-      return true; // The replica has been removed, or there is no unfinished copy to resume.
+      return true;
     }
     var isSatisfied = position.filter(this::satisfiesRequest).isPresent();
     return hasPassed(isSatisfied ? DownloadTimeout.MIN : DownloadTimeout.MAX, requestedNanos);
@@ -295,9 +304,9 @@ final class CheckpointDownload {
     }
     on(Event.TURN_GRANTED);
     var leader = request.orElseThrow().leader();
-    // Reopen the earlier checkpoint only if its unfinished copy still exists. An erasure (the
-    // removal of deleted data from the node's files) discards an unfinished copy that contains
-    // deleted data, and the checkpoint of that copy contains the same data.
+    // Reopen the earlier checkpoint only if its unfinished copy still exists. The copy may have
+    // been discarded by an erasure, which removes deleted data from the node's files. Fetching the
+    // same checkpoint again would bring that data back.
     var earlier = replica.unfinishedCopy();
     if (earlier.isEmpty()) {
       opening = openAt(leader, Optional.empty());
@@ -314,9 +323,9 @@ final class CheckpointDownload {
   /**
    * Returns the checkpoint reopened at the former source (the peer from which the unfinished copy
    * came), or opens a checkpoint at the leader if the former source is still failing at the
-   * {@linkplain #sourceDeadlineNanos deadline}. The group may have no quorum until this download
-   * completes, so a pending request to the former source is awaited for at most one retry interval
-   * beyond that deadline.
+   * {@linkplain #sourceDeadlineNanos deadline}. A pending request to the former source is awaited
+   * for at most one retry interval beyond that deadline. The switch is urgent, because the group
+   * may need this replica to form a quorum.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {

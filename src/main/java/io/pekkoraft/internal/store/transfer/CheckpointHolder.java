@@ -72,9 +72,9 @@ final class CheckpointHolder {
       return earlier.get();
     }
     var created = replica.createCheckpoint(request.purpose());
-    // Start with the short lease, even for a replica copy, whose later requests obtain a longer
-    // lease. If the reply to this request is lost, no reader will ever close the new checkpoint,
-    // and only the expiry of the lease deletes it.
+    // Start with the short lease, even if the reader is a node that copies the replica. Its later
+    // requests obtain a longer lease. If the reply to this request is lost, no reader will ever
+    // close the new checkpoint, and only the expiry of the lease deletes it.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }
@@ -116,9 +116,9 @@ final class CheckpointHolder {
   }
 
   /**
-   * Reads part of a checkpoint file, and deletes the checkpoint if the read fails. A replica copy
-   * keeps retrying with the same checkpoint, so it would otherwise request an unreadable disk
-   * sector forever.
+   * Reads part of a checkpoint file, and deletes the checkpoint if the read fails. A node that
+   * copies the replica keeps retrying with the same checkpoint, so it would otherwise request an
+   * unreadable disk sector forever.
    */
   private Bytes read(Handle handle, StoredFile file, long offset, int length) {
     try {
@@ -155,8 +155,8 @@ final class CheckpointHolder {
           "the writes since the checkpoint were not retained. If this repeats, enlarge the disk of"
               + " that node, or raise pekko-raft.event-store.copy-rate");
     }
-    // Leave out the last batch if it makes the page much too large, because a very large batch may
-    // fit into a message only on its own.
+    // Leave out the last batch if it makes the page exceed maxBytes by more than half, because a
+    // very large batch may fit into a message only on its own.
     var earlier = page.batches().subList(0, Math.max(0, page.batches().size() - 1));
     var isTooLarge = !earlier.isEmpty() && bytesOf(page) > request.maxBytes() * 3L / 2;
     return isTooLarge

@@ -51,9 +51,9 @@ final class CheckpointLeases implements BackgroundJob {
 
   /**
    * The maximum size of the replaced files that a checkpoint may keep while the disk is nearly
-   * full. A disk counts as nearly full while it still has some free space ({@code
-   * pekko-raft.event-store.min-free-space}). This allowance comes out of that space, so that such a
-   * node can still be backed up and can still send its replicas to other nodes.
+   * full. A disk counts as nearly full once its free space falls below {@code
+   * pekko-raft.event-store.min-free-space}. Checkpoints may use a little of the remaining space, so
+   * that such a node can still be backed up and can still send its replicas to other nodes.
    */
   static final int MAX_REPLACED_BYTES = 64 << 20;
 
@@ -61,8 +61,8 @@ final class CheckpointLeases implements BackgroundJob {
   private final SystemClock clock;
 
   /**
-   * The lease of each checkpoint. An entry is removed only {@link #LONG} after its lease has
-   * expired, so it outlives its checkpoint.
+   * The lease of each checkpoint. An entry is kept for {@link #LONG} after its lease has expired,
+   * because a checkpoint without an entry would get a new lease instead of being deleted.
    */
   private final Map<Handle, Lease> leases = new HashMap<>();
 

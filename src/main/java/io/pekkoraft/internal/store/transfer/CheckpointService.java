@@ -37,10 +37,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <em>lease</em>, which the reader's requests renew. The serving node deletes the checkpoint when
  * the lease expires.
  *
- * <p>Both replica copies and backups read through this service. They first read the files of a
- * checkpoint, and then the batches that the replica has applied since the checkpoint was created.
- * Each request is self-contained, so it can be retried. {@link CheckpointHolder} handles the
- * requests on the serving node.
+ * <p>The reader is either a backup, or a node that copies a replica from another node. It first
+ * reads the files of a checkpoint, and then the batches that the replica has applied since the
+ * checkpoint was created. Each request is self-contained, so it can be retried. {@link
+ * CheckpointHolder} handles the requests on the serving node.
  *
  * <p>This class is thread-safe and never blocks.
  */
@@ -267,9 +267,11 @@ public final class CheckpointService {
 
     /**
      * Reads a page of the batches that the replica has applied after a position. The page is empty
-     * if the replica has applied no later batch. A position includes a running hash of all batches
-     * up to it. The future fails, and the checkpoint is closed, unless this hash shows that the
-     * page continues exactly from the given position.
+     * if the replica has applied no later batch.
+     *
+     * <p>A position includes a running hash of all batches up to it. This method uses the hash to
+     * check that the page continues exactly from the given position. If the check fails, the
+     * checkpoint is closed and the future fails.
      *
      * @param after the position of the checkpoint, or a later position
      * @param maxBytes the approximate size of a full page, at most 512 KiB
@@ -291,8 +293,9 @@ public final class CheckpointService {
 
     /**
      * Reports that a file arrived with a wrong checksum, which makes the serving node read the file
-     * again. If the file is corrupt there too, that node deletes the checkpoint. It also
-     * quarantines (takes out of service) its replica if the replica still uses the file.
+     * again. If the file is corrupt there too, that node deletes the checkpoint. The file may be a
+     * hard link to a file that the replica's database still uses. In that case, the node also
+     * quarantines the replica (takes it out of service).
      */
     public CompletableFuture<?> reportMismatch(String file) {
       return reporting.call(node, new Mismatch(handle, file), TIMEOUT);

@@ -41,8 +41,9 @@ enum DownloadState {
    */
   CATCHING_UP,
   /**
-   * The download has caught up, and fetches further batches only if the Raft snapshot that the
-   * leader offers requires them. This state exists because the next leader may offer a newer
+   * The download has caught up. The leader offers a Raft snapshot, which the peer can install only
+   * once the replica has all batches that the snapshot covers. The download fetches further batches
+   * only if the snapshot requires them. This state exists because the next leader may offer a newer
    * snapshot.
    */
   STANDING_BY,

@@ -10,18 +10,30 @@ import java.time.Duration;
  * quorum for minutes.
  *
  * <p>For example, a download that has fetched 10 GiB waits 325 s for a source that has failed,
- * whereas a download that has fetched nothing waits 5 s. Two cases define the limits of this range:
+ * whereas a download that has fetched nothing waits 5 s.
+ *
+ * <p>A download runs because the local Raft peer requests the data, and the peer repeats its
+ * request as long as the leader offers it a snapshot. If no work can be lost, the timeout is {@link
+ * #MIN}:
  *
  * <ul>
- *   <li>If giving up loses nothing, the timeout is {@link #MIN}. This applies to reporting a
- *       problem, to letting the node's next download run, and to finishing a download that has
- *       delivered its data.
- *   <li>If the download itself can do nothing to resolve the situation, the timeout is {@link
- *       #MAX}. This applies when the local peer has stopped requesting an unfinished copy, and when
- *       the disk is too small.
+ *   <li>When a download has been failing for this long, it reports the problem. It also lets
+ *       another download run, although a node normally runs only one at a time.
+ *   <li>When the replica has the requested data, the download ends this long after the peer's last
+ *       request.
  * </ul>
  *
- * <p>{@link ReplyTimeout} decides when a single request counts as lost and is retried.
+ * <p>If the download itself can do nothing to resolve the situation, the timeout is {@link #MAX}:
+ *
+ * <ul>
+ *   <li>When the peer stops requesting the data before the copy is complete, the download waits
+ *       this long for another request, and then discards the copied files.
+ *   <li>When the disk is too small, the download waits this long for free space, and then starts a
+ *       new attempt.
+ * </ul>
+ *
+ * <p>{@link ReplyTimeout} decides when a single request to the source counts as lost and is
+ * retried.
  */
 final class DownloadTimeout {
   static final Duration MIN = Duration.ofSeconds(5);

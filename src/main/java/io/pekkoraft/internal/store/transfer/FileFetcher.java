@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Fetches the files of a remote checkpoint that are still missing from an unfinished replica copy,
  * and writes them to the local disk. A checkpoint is a consistent snapshot of the database files of
- * a replica on another node. {@link CheckpointDownload} uses it to fetch one file at a time, in
- * pieces. A fetcher cannot be used again after a failure.
+ * a replica on another node. {@link CheckpointDownload} uses this class to fetch one file at a
+ * time, in pieces. A fetcher cannot be used again after a failure.
  */
 final class FileFetcher {
   private final RemoteCheckpoint source;

@@ -45,8 +45,8 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   /**
    * The source peers at which downloads have stalled, with the most recent last. Downloads from
    * these sources are the last to be given a turn. Otherwise, every download from one unreachable
-   * node would keep the turn until it had stalled too, while some group might have no quorum until
-   * it gets a copy from another node.
+   * node would keep the turn until it stalled too. That would delay the downloads from reachable
+   * nodes, which a group may need to regain its quorum.
    */
   private final List<PeerId> stalledSources = new ArrayList<>();
 
@@ -99,8 +99,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Requests that a replica be brought up to at least the given batch, and returns the download
-   * that does so. See {@link ReplicaCopier#request}.
+   * Requests that a replica be brought up to date, and returns the download that does so. See
+   * {@link ReplicaCopier#request}.
+   *
+   * @param batch the number of the batch of writes that the replica must at least reach. A Raft
+   *     group of the event store applies its writes in numbered batches
    */
   CheckpointDownload request(Replica replica, PeerId leader, long batch) {
     var copy = copyOf(replica);
@@ -161,12 +164,14 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Returns the rank of the time at which a download wants its next step. Each download waits
-   * either for a delay or for a reply, but this job can wait for only one of them. It chooses the
-   * wait with the lowest rank, and advances all downloads when that wait ends. Waiting for a reply
-   * ranks before any delay other than zero. The downloads whose delays are thereby ignored still
-   * run, because each snapshot offer from a leader makes the local peer repeat its request for the
-   * copy, which wakes this job.
+   * Returns the sort key by which {@link #step} chooses what to wait for. Each download asks to
+   * wait either for a delay or for a reply, but this job can have only one wait at a time. It
+   * chooses the wait with the lowest key, and advances all downloads when that wait ends.
+   *
+   * <p>The key of a delay is its length. The key of a wait for a reply is one nanosecond, so that a
+   * download continues as soon as its reply arrives. The delays of the other downloads are then
+   * ignored. Those downloads still advance, because each snapshot offer from a leader makes the
+   * local peer repeat its request for the copy, which wakes this job.
    */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);

@@ -51,9 +51,9 @@ final class ReplyTimeout implements CheckpointService.Limit {
   /**
    * Records a new snapshot offer from the leader, and returns true if the pause before it shows
    * that this node was cut off from the network. A pause counts only if it exceeds {@link #SILENCE}
-   * and is also more than twice as long as the previous pause. If the offers were always far apart,
-   * each offer would otherwise make the download give up its pending request to a slow source. Only
-   * the download's thread may call this method.
+   * and is also more than twice as long as the previous pause. Without the second condition, offers
+   * that are always far apart would each make the download give up its pending request to a slow
+   * source. Only the download's thread may call this method.
    *
    * @param interval the time since the previous offer
    */

@@ -48,7 +48,8 @@ final class BatchPipeline<W> {
 
   /**
    * The maximum size of the steps in one batch. It leaves room for the record of the group's last
-   * offset (the position of its last write in the order of all writes), which {@link #send} adds.
+   * offset, which {@link #send} adds. An offset is a position in the order of all writes. Each
+   * write has one or more offsets.
    */
   private final int maxStepBytes;
 
@@ -77,13 +78,14 @@ final class BatchPipeline<W> {
     final List<W> writes = new ArrayList<>();
 
     /**
-     * Supplies the step of a large write for which this batch is reserved. The step is encoded and
-     * added only when the batch is proposed. Null for an ordinary batch.
+     * Supplies the only step of this batch, if the batch is reserved; null for an ordinary batch.
+     * Each step of a write except the last one gets such a reserved batch. The step is encoded and
+     * added only when the batch is proposed.
      */
     @Nullable Supplier<Mutations> reservedFor;
 
     /**
-     * The last offset of the last write whose final step is in this batch, or 0 if there is no such
+     * The highest offset of the writes whose final step is in this batch, or 0 if there is no such
      * write.
      */
     long lastOffset;

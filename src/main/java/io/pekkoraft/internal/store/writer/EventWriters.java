@@ -89,7 +89,7 @@ public final class EventWriters {
                 projections,
                 sweeps));
     // The local peer that leads each group, by group name. A test may run several peers of a group
-    // on one node, so only a role change of this peer counts as a loss of leadership.
+    // on one node, so only a role change of the peer in this map counts as a loss of leadership.
     var leaders = new LinkedHashMap<String, PeerId>();
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(

@@ -20,19 +20,23 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Holds the requests of readers that wait until a view has made enough progress. The requests wait
- * in the writer, which is the actor that executes the requests to the view's Raft group. Each
- * request has a <em>hold time</em>, after which it is answered even if the view is still behind. A
- * view is a read model in the event store that the instances of a projection fill. Each instance
- * commits the offset up to which it has processed its source (the events that it reads).
+ * Holds the requests of readers that wait until a view has made enough progress. A view is a read
+ * model in the event store that the instances of a projection fill. Each instance commits the
+ * offset up to which it has processed its source (the events that it reads).
+ *
+ * <p>The requests wait in the writer, which is the actor that executes the requests to the view's
+ * Raft group on the leader's node. Each {@link WriterSession} (one period in which this node is the
+ * group's only writer) has its own {@code HeldWaits}. To <em>decide</em> a request is to evaluate
+ * it against the stored data. To <em>release</em> a held request is to stop holding it and decide
+ * it again. Each request has a <em>hold time</em>, after which it is answered even if the view is
+ * still behind.
  *
  * <p>If every commit made the writer check all waiting readers, a view that has fallen behind would
  * be slowed down by the very readers that wait for it. Each request is therefore indexed by the
  * offset that it needs from one instance. For example, suppose that readers wait for the offsets
- * 40, 70 and 90 of instance "a", which then commits offset 75. The first two requests are decided
- * (evaluated) again, and the third is not touched. After a write that may change more than offsets,
- * such as the start of an instance or the switch to a rebuilt view, all requests for that view are
- * decided again.
+ * 40, 70 and 90 of instance "a", which then commits offset 75. The first two requests are released,
+ * and the third is not touched. After a write that may change more than offsets, such as the start
+ * of an instance or the switch to a rebuilt view, all requests for that view are released.
  *
  * <p>This class only chooses when a request is decided. The answer is always computed from the
  * stored data, so a request that is released too early is simply held again.
@@ -75,10 +79,10 @@ final class HeldWaits {
    */
   private static final class Projection {
     /**
-     * The held requests of readers, by the instance that they wait for. The queue with the empty
-     * key holds the requests that do not wait for the offset of a particular instance, for example
-     * because the instance has not started. A write that changes only offsets does not release
-     * those requests.
+     * The held requests of readers, by the instance that they wait for. The queue under {@code
+     * Optional.empty()} holds the requests that do not wait for the offset of a particular
+     * instance, for example because the instance has not started. A write that changes only offsets
+     * does not release those requests.
      */
     final Map<Optional<Instance>, NavigableSet<Held>> queues = new LinkedHashMap<>();
 
@@ -149,8 +153,8 @@ final class HeldWaits {
 
   /**
    * Answers a {@link WaitingRead} with its result. If the result contains an obstacle (a reason to
-   * keep waiting) and the request's hold time has not expired, the request is held or decided again
-   * instead.
+   * keep waiting) and the request's hold time has not expired, the request is held instead. If a
+   * write may already have removed that obstacle, the request is decided again at once.
    */
   @SuppressWarnings("unchecked") // A decision always has the result type of its request.
   void onDecided(WriterRequest job, Object result) {
@@ -245,16 +249,16 @@ final class HeldWaits {
     projection.watches.clear();
   }
 
-  // Releasing requests after a timeout or when the session stops.
+  // The expiry of hold times, and the end of the writer session.
 
   private void startTimer(WriterRequest job, Duration hold) {
     mailbox.timers().startSingleTimer(job, new HoldExpired(session, job), hold);
   }
 
   /**
-   * Answers a request whose hold time has expired. The request is certainly still held, because
-   * releasing a request cancels its timer, and Pekko never delivers the message of a canceled
-   * timer.
+   * Answers a request whose hold time has expired. The request is certainly still held, because its
+   * timer is canceled whenever this class stops holding it, and Pekko never delivers the message of
+   * a canceled timer.
    */
   void onHoldExpired(WriterRequest job) {
     if (job.request instanceof WatchWaits watch) {

@@ -16,19 +16,22 @@ import io.pekkoraft.internal.store.Offsets;
  * sudden jumps), and the highest offset that the node has seen (Kulkarni et al., "Logical Physical
  * Clocks", 2014).
  *
- * <p>That method fails after a cluster has run with clocks that were ahead. Offsets never decrease,
- * so the clock would be a purely logical clock until the real time had caught up, perhaps for
- * years. To prevent this, a <em>bias</em> is added to the time. The bias is normally 0. It is a
- * multiple of 20 s, so that all nodes derive the same bias from slightly different offsets. For
- * example, if the highest offset is 3607 s ahead of the time, the bias is 3600 s. After 7 s, the
- * offsets advance with the time again, and stay an hour ahead of it.
+ * <p>Taking the later value is not enough after a cluster has run with clocks that were ahead.
+ * Offsets never decrease, so the clock would be a purely logical clock until the real time had
+ * caught up, perhaps for years. To prevent this, a <em>bias</em> is added to the time. The bias is
+ * normally 0. It is a multiple of 20 s, so that all nodes derive the same bias from slightly
+ * different offsets. For example, if the highest offset is 3607 s ahead of the time, the bias is
+ * 3600 s. After 7 s, the offsets advance with the time again, and stay an hour ahead of it.
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
    * How far the highest known offset may lag behind the time plus the bias before the bias is
-   * lowered by one step of 20 s. This must be a small fraction of a step. Otherwise, a node whose
-   * time is slightly behind would derive a higher bias from the offsets of the other nodes, and the
-   * nodes would keep raising each other's bias.
+   * lowered by one step of 20 s. The bias is computed by adding this tolerance to the offset's lead
+   * over the time, and rounding the sum down to a multiple of the step.
+   *
+   * <p>The tolerance must be a small fraction of a step. A node whose time is slightly behind sees
+   * a slightly larger lead in the offsets of the other nodes. With a large tolerance, its sum would
+   * reach the next step, and the nodes would keep raising each other's bias.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
 

@@ -155,12 +155,15 @@ final class JobQueue {
   }
 
   /**
-   * Postpones a read of a view (a read model that a projection fills) until the view's large change
-   * (a commit that spans several batches of writes) has been applied completely. To wait for that,
-   * this method queues a sweep for the persistence id under which the view is stored. The jobs of
-   * one id run in order, so the sweep runs after a write that is still applying the change. If the
-   * change is unfinished at that point, the sweep applies the rest, which is an additional task of
-   * the sweeps for views. If the sweep fails, the read fails too.
+   * Postpones a read of a view (a read model that a projection fills) until a <em>large change</em>
+   * of the view has been applied completely. A large change does not fit in one Raft command, so it
+   * is applied to the view's rows in several steps, and a read must not see it half applied.
+   *
+   * <p>This method queues a sweep for the persistence id under which the view is stored, and
+   * repeats the read after the sweep. The jobs of one id run in order, so the sweep runs after a
+   * write that is still applying the change. Besides removing keys, the sweep of a view applies any
+   * steps of the change that are still left, for example after a crash. If the sweep fails, the
+   * read fails too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {

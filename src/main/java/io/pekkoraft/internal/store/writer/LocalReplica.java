@@ -25,15 +25,15 @@ public interface LocalReplica {
   void propose(Command<Fence> command, BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
   /**
-   * Performs a linearizable read of the group's {@link Fence}, which records the current writer's
-   * epoch and the last accepted batch.
+   * Performs a linearizable read of the group's {@link Fence}. Each new writer starts a new epoch,
+   * and proposes its writes in numbered batches. The fence holds the current epoch and the number
+   * of the last batch that took effect.
    */
   void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
   /**
    * Runs {@code reader} on one of the threads for the given {@link Workload} (class of request).
-   * The writer proposes its writes in numbered batches, and {@code reader} sees at least the
-   * batches up to {@code minBatch}.
+   * The reader sees at least the writer's batches up to the number {@code minBatch}.
    */
   <T> void read(
       Workload workload,

@@ -19,9 +19,10 @@ public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
 
   /**
-   * The maximum number of read requests that may wait at the writers of one node for a view (a read
-   * model that a projection fills) to catch up. The value is a quarter of the number of requests
-   * from other nodes that a node may have in flight, so waiting readers cannot crowd out writes.
+   * The maximum number of waiting readers at the writers of one node. A waiting reader is a request
+   * that waits until a view (a read model that a projection fills) has caught up with earlier
+   * writes. The value is a quarter of the number of requests from other nodes that a node may have
+   * in flight, so waiting readers cannot crowd out writes.
    */
   public static final int MAX_WAITING_READERS = 4096;
 

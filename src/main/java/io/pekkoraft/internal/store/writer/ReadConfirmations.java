@@ -22,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  * session's epoch is still current, the reply is sent. All replies that are waiting when such a
  * read starts share it.
  *
- * <p>A {@link WaitingRead} (a read that waits for a view, the read model of a projection, to catch
- * up) is confirmed before it is evaluated, so that its reply can be sent as soon as the projection
- * has committed its update. This order is linearizable too. The session was current after the
- * request had arrived, so every later evaluation sees all writes that were acknowledged before the
- * request.
+ * <p>A {@link WaitingRead} waits until a projection has updated its view (its read model). Such a
+ * request is confirmed first and evaluated afterward, so that no confirmation delays the reply once
+ * the view is up to date. This order is linearizable too. The session was current after the request
+ * had arrived, so every later evaluation sees all writes that were acknowledged before the request.
  */
 final class ReadConfirmations {
   private final WriterSession session;

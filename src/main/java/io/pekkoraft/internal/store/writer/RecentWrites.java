@@ -84,9 +84,9 @@ final class RecentWrites {
   }
 
   /**
-   * Visits the topics of all writes above an offset, and returns true. If any of these writes may
-   * not be remembered, this method visits nothing and returns false, because an incomplete list
-   * would make readers skip entries.
+   * Visits the topics of all writes above an offset, and returns true. If this history might be
+   * missing one of these writes, this method visits nothing and returns false, because an
+   * incomplete list would make readers skip entries.
    */
   boolean visitAfter(long offset, Visitor visitor) {
     if (offset < Math.min(rememberedAfter, lastOffset)) {
@@ -102,8 +102,8 @@ final class RecentWrites {
   }
 
   /**
-   * Returns the distinct topics of the writes above an offset, or empty if any of these writes may
-   * not be remembered.
+   * Returns the distinct topics of the writes above an offset, or empty if this history might be
+   * missing one of these writes.
    */
   Optional<List<Integer>> topicsAfter(long offset) {
     var topics = new LinkedHashSet<Integer>();

@@ -16,9 +16,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Decides (evaluates) the requests of a {@link WriterSession} that need stored data. Reading may
- * block, so the work runs on the store's reader threads, and the decisions return to the writer's
- * actor as messages. Each {@link Workload} (class of request) has its own queue.
+ * Decides the requests of a {@link WriterSession} that need stored data. To decide a request means
+ * to read the data that it needs and to check the request against that data. The resulting
+ * <em>decision</em> lets the writer's actor complete the request without reading from disk.
+ *
+ * <p>Reading may block, so the work runs on the store's reader threads, and the decisions return to
+ * the actor as messages. Each {@link Workload} (class of request) has its own queue.
  *
  * <p>A decision about a persistence id stays valid while it is on its way back, because {@link
  * JobQueue} starts no other request for that id in the meantime.
@@ -92,11 +95,13 @@ final class StoreReads {
   }
 
   /**
-   * Reads the new entries of a watch's subscribed feeds for the reply to that watch. A watch is the
-   * long poll of a node's live queries, and a feed is the ordered sequence of entries that one
-   * query reads. This read bypasses the queues of this class, in which the group's other queries
-   * wait. Each node has at most one watch with subscriptions for each group, so the number of such
-   * reads is limited by the number of nodes.
+   * Reads the new query results, such as events, for the reply to a <em>watch</em>. A watch is a
+   * request for a group's progress. A node uses one watch for each group as the long poll of all
+   * its live queries, and the watch's subscriptions state what each query reads.
+   *
+   * <p>This read bypasses the queues of this class, in which the group's other queries wait. The
+   * number of these reads in a group is still limited, because each node has only one such long
+   * poll.
    */
   void readPages(WriterRequest job, Watch watch, GroupProgress progress) {
     replica.read(

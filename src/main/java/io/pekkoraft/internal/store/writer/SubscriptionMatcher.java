@@ -55,9 +55,9 @@ final class SubscriptionMatcher {
   }
 
   /**
-   * Returns one update for each subscription, which states whether its feed has changed and
-   * contains no page of entries yet. Returns an empty list if a write was missed, because the
-   * changes are then unknown.
+   * Returns one update for each subscription, which states only whether its feed has changed.
+   * {@link PendingWatches} reads the new entries afterward if they are needed. Returns an empty
+   * list if a write was missed, because the changes are then unknown.
    */
   List<Update> updates() {
     examineNewWrites(); // A write may have committed since the held watches were last checked.

@@ -20,29 +20,31 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Removes the deleted events of one group that were retained for projections, once the projections
- * have processed them or the retention time has expired.
+ * Removes the deleted events of one Raft group of the event store that were retained for
+ * projections, once the projections have processed them or the retention time has expired.
  *
  * <p>A deletion hides events from their entity at once. If their keys were also removed from the
  * database at once, a projection that is behind would miss the events. The keys therefore stay for
- * a limited time, and identifiers call such events "held" or "held back". A <em>sweep</em> is a
+ * a limited time, and the code calls such events "held" or "held back". A <em>sweep</em> is a
  * request that removes the keys for one persistence id. A deletion is identified by its
  * <em>offset</em>, which is its position in the order of all writes.
  *
- * <p>A sweeper belongs to a {@link WriterSession}, and works in rounds. Each round reads the
- * progress of all projections, and then pages through the persistence ids that have retained
- * events:
+ * <p>A sweeper belongs to a {@link WriterSession}, which executes the group's requests on the
+ * leader's node. The sweeper works in rounds, with a pause before each round. It is idle while no
+ * events are retained. A round has these steps:
  *
- * <pre>
- * IDLE ──▶ PAUSING ──▶ reads the projections ──▶ reads a page of held ids ──▶ sweeps them
- *  ▲          ▲                                          ▲                        │
- *  └──────────┴──────────────────────────────────────────┴────────────────────────┘
- * </pre>
+ * <ol>
+ *   <li>Ask all groups of the event store for the progress of their projections. A projection may
+ *       read this group's events, but store its progress in another group.
+ *   <li>Read a page of the persistence ids that have retained events.
+ *   <li>Sweep the ids whose events need not be retained any longer, and continue with the next
+ *       page.
+ * </ol>
  *
- * Offsets are taken from the node's {@link HybridClock}. The replies that report the projections'
- * progress advance that clock to the clocks of their senders. A sweep therefore gets a higher
- * offset than the projection commits that allowed it, so a restore to a point in time never
- * includes the sweep without those commits.
+ * Offsets are taken from the node's {@link HybridClock}. Each reply in step 1 advances that clock
+ * to at least the clock of the replying node. A sweep therefore gets a higher offset than the
+ * projection commits that allowed it, so a restore to a point in time never includes the sweep
+ * without those commits.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
@@ -65,8 +67,8 @@ final class Sweeper {
   private Phase phase = Phase.IDLE;
 
   /**
-   * The offset of the last write that has deleted events, or swept some of them, and has left keys
-   * of deleted events in the store.
+   * The offset of the last write that left keys of deleted events in the store. That write was
+   * either a deletion, or a sweep that removed only some of the keys.
    */
   private long lastDeletion;
 
@@ -171,11 +173,11 @@ final class Sweeper {
   }
 
   /**
-   * Continues the round with the first page of persistence ids, once the projections have been
-   * read.
+   * Continues the round with the first page of persistence ids, once the progress of the
+   * projections has been read.
    *
-   * @param holds the positions of the projections, or empty if a group has not answered. In that
-   *     case, the round sweeps only the deletions up to {@link #expiredTo}
+   * @param holds the progress of the projections, or empty if any of the event store's groups has
+   *     not answered. In that case, the round sweeps only the deletions up to {@link #expiredTo}
    */
   void onProjectionsRead(Optional<DeletionHolds> holds) {
     if (holds.isPresent()) {
@@ -188,10 +190,14 @@ final class Sweeper {
   }
 
   /**
-   * Returns the offset up to which deletions no longer wait for projections. While the group
-   * rejects writes because disks are nearly full, no deletion waits. The age of a deletion can be
+   * Returns the offset up to which deletions no longer wait for projections, because their
+   * retention time has expired or an operator has forced an erasure. The age of a deletion can be
    * computed from its offset, because an offset contains a time, and offsets keep advancing with
    * the time even after a clock was set back (see {@link HybridClock}).
+   *
+   * <p>While the group rejects writes because disks are nearly full, no deletion waits. Shortly
+   * after the node has started, no retention time expires, because the projections need a chance to
+   * catch up after a long downtime.
    */
   private long expiredTo() {
     if (replica.writeRefusal().isPresent()) {

@@ -14,7 +14,8 @@ import java.util.function.ToLongFunction;
 /**
  * Maintains the watermark of a {@link WriterSession}. The watermark is a promise to readers that
  * the group will commit no further write at or below a certain offset. An offset is the position of
- * a write in the order of all writes to the event store.
+ * a write in the order of all writes to the event store. Offsets contain a time, and are taken from
+ * the node's {@link HybridClock}.
  *
  * <p>A query merges the events of all groups by offset. It may deliver offset 100 from one group
  * only when no other group can still commit offset 99. The query cannot simply wait for the next
@@ -128,9 +129,10 @@ final class Watermark {
 
   /**
    * Advances the clock to {@code offset} without registering an uncommitted write, so that no
-   * reader waits for the skipped offsets. This is for offsets that serve only as unique numbers in
-   * the keys of a large snapshot's pieces, and for offsets of events that were imported from
-   * another store.
+   * reader waits for the skipped offsets. There are two uses. An entity's snapshot that is too
+   * large for one batch is stored in pieces, whose keys use an offset only as a unique number. And
+   * events that are imported from another store keep their offsets, so new offsets must be above
+   * those.
    */
   void skipTo(long offset) {
     clock.observe(offset);

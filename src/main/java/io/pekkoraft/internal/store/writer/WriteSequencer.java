@@ -70,8 +70,9 @@ final class WriteSequencer {
   /**
    * A write that waits for the commit of its batch.
    *
-   * @param result the reply that the client receives after the commit, unless {@code followUp}
-   *     makes the writer execute the request again
+   * @param result the reply that the client receives after the commit. Some requests need more than
+   *     one write. For those, {@code followUp} makes the writer execute the request again instead
+   *     of replying
    * @param head the new head record (the sequence numbers) of the persistence id, if the write
    *     changes it
    */
@@ -137,9 +138,10 @@ final class WriteSequencer {
   }
 
   /**
-   * Adds the remaining steps of a large snapshot to the pipeline, with a new offset. The offset of
-   * the draft cannot be used, because other writes may have overtaken the snapshot, and writes must
-   * commit in the order of their offsets.
+   * Adds the steps of a large snapshot that {@link LargeSnapshots} has not added yet (usually just
+   * the last step) to the pipeline, with a new offset. The offset of the draft cannot be used,
+   * because other writes may have overtaken the snapshot, and writes must commit in the order of
+   * their offsets.
    */
   private void finishLargeSnapshot(Draft draft, List<Mutations> remainingSteps, Object result) {
     var time = clock.time().now();

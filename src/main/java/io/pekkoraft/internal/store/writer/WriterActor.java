@@ -57,10 +57,10 @@ import org.jspecify.annotations.Nullable;
  * group's writes to Raft in numbered batches.
  *
  * <p>To become the writer, the actor proposes a {@code BeginEpoch} command through the local peer,
- * which succeeds only if that peer is the leader. Identifiers call this attempt a <em>claim</em>.
- * The command starts a new <em>epoch</em> in the group's state machine, the {@link Fence}, which
- * from then on rejects the batches of earlier writers. The actor then reads the state that those
- * writers have stored (the {@link WriterHandover}), waits until its clock can be used (see {@link
+ * which succeeds only if that peer is the leader. This attempt is called a <em>claim</em>. The
+ * command starts a new <em>epoch</em> in the group's state machine, the {@link Fence}, which from
+ * then on rejects the batches of earlier writers. The actor then reads the state that those writers
+ * have stored (the {@link WriterHandover}), waits until its clock can be used (see {@link
  * #checkClock}), and executes requests in a {@link WriterSession}.
  *
  * <pre>
@@ -321,9 +321,9 @@ final class WriterActor {
 
   /**
    * Checks that the local store matches the new epoch before the session starts. After a crash, or
-   * after its data was copied from another node, a store may be ahead of its own peer's log. It
-   * must never be ahead of the group's log, because it would mistake new batches for replays of
-   * batches that it already has.
+   * after its data was copied from another node, a store may contain batches that the local peer's
+   * log does not have yet. However, the store must never contain more batches than the group has
+   * committed, because it would mistake new batches for replays of batches that it already has.
    *
    * <p>If the store has more batches than the fence had at the start of the epoch, then either a
    * later writer has written since, or the store does not belong to this log. Reading the fence

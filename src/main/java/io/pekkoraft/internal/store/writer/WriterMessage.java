@@ -13,10 +13,16 @@ import org.apache.pekko.actor.DeadLetterSuppression;
 
 /**
  * The messages of a {@link WriterActor}, which executes the requests to one event group (a Raft
- * group that stores a share of the event store's entities). In these names, a "claim" is the
- * actor's attempt to become the group's writer by committing a {@code BeginEpoch} command. That
- * command starts a new epoch in the group's state machine, the {@link Fence}, and the actor then
- * executes requests in a {@link WriterSession}.
+ * group that stores a share of the event store's entities).
+ *
+ * <p>The actor on the leader's node is the group's <em>writer</em>. It proposes the group's writes
+ * in numbered <em>batches</em>, each of which is one Raft command. The group's state machine, the
+ * {@link Fence}, counts the batches that it has accepted. Each replica applies these batches to its
+ * <em>local store</em>, a database on its node.
+ *
+ * <p>A <em>claim</em> is the actor's attempt to become the writer by committing a {@code
+ * BeginEpoch} command. That command starts a new <em>epoch</em>, in which the fence ignores the
+ * batches of earlier writers. The actor then executes requests in a {@link WriterSession}.
  */
 sealed interface WriterMessage extends DeadLetterSuppression {
   record Submit(List<WriterRequest> requests) implements WriterMessage {}
@@ -66,8 +72,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record Claimed(long claim, Fence fence) implements ClaimStep {}
 
   /**
-   * The state that earlier writers have stored for the new writer has been read from the local
-   * store.
+   * The new writer has read from the local store what it needs to continue after the earlier
+   * writers, such as their unfinished writes.
    *
    * @param stored the number of the last batch in the local store
    */
@@ -75,9 +81,10 @@ sealed interface WriterMessage extends DeadLetterSuppression {
       implements ClaimStep {}
 
   /**
-   * The result of a second read of the fence. That read is made only if the local store has more
-   * batches than the fence had when the epoch started, to find out whether the store is ahead of
-   * the group's log.
+   * The result of a second read of the fence. The writer makes this read only if the local store
+   * contains more batches than the fence had accepted when the epoch started. Either a later writer
+   * has added batches since, or the store is ahead of the group's log and therefore damaged. The
+   * second read distinguishes the two cases.
    */
   record StoreCompared(long claim, long stored, Fence latest) implements ClaimStep {}
 
@@ -128,10 +135,10 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record SweepDue(Sweeper sweeper) implements WriterMessage {}
 
   /**
-   * The {@link Sweeper}'s read of the projections' progress has finished.
+   * The {@link Sweeper} has asked all event groups how far their projections have progressed.
    *
    * @param holds the positions of the projections, which determine the deleted events that are
-   *     still needed, or empty if a group has not answered
+   *     still needed. Empty if one of the groups has not answered
    */
   record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 

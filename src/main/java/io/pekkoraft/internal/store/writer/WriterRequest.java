@@ -23,8 +23,9 @@ public final class WriterRequest {
   final RequestSender sender;
 
   /**
-   * The request to execute. Only {@link HeldWaits} replaces it, with a request of the same kind
-   * that continues the wait.
+   * The request to execute. It changes only for a read that waits until a projection has made
+   * enough progress: {@link HeldWaits} replaces such a read with a request of the same kind that
+   * continues to wait.
    */
   EventRequest<?> request;
 
@@ -40,7 +41,8 @@ public final class WriterRequest {
 
   /**
    * The number of writer sessions that stopped while they were executing this request, without the
-   * request having taken effect.
+   * request having taken effect. A {@link WriterSession} lasts at most as long as this node is the
+   * group's only writer. The next session can execute the request again.
    */
   int attempts;
 
@@ -82,7 +84,8 @@ public final class WriterRequest {
    * @param reservation receives the size in bytes of each large value before the value is read, and
    *     may throw to reject the request
    */
-  @SuppressWarnings("unchecked") // A decision always has the result type of its request.
+  // The writer always passes a result of the request's type R to the callback.
+  @SuppressWarnings("unchecked")
   public <R> WriterRequest(
       RequestSender sender,
       EventRequest<R> request,

@@ -82,6 +82,16 @@ import org.jspecify.annotations.Nullable;
  *       ├─▶ confirmations ─▶ decider ⇄ waits ─▶ reply   readers that wait for a view
  *       └─▶ watches   live queries that wait for a write
  * </pre>
+ *
+ * <ul>
+ *   <li>A write passes through {@code snapshots} only if it saves an entity's snapshot that needs
+ *       several steps.
+ *   <li>A backup can <em>pause</em> writing. New writes then wait in {@code held}.
+ *   <li>A view is <em>partly changed</em> while a large update of its rows, which spans several
+ *       batches, is unfinished. The read is repeated when the update is complete.
+ *   <li>In {@code confirmations}, a job waits until the fence has shown that the epoch is current.
+ *   <li>In {@code waits}, a reader waits until a view has processed the events that it needs.
+ * </ul>
  */
 final class WriterSession {
 
@@ -116,8 +126,9 @@ final class WriterSession {
   private final List<WriterRequest> held = new ArrayList<>();
 
   /**
-   * The error for a job that had no effect in this session, if {@link JobQueue#retry} allows no
-   * further attempt. Null until the session has stopped.
+   * The reason why the session has stopped, or null until then. A job that had no effect in this
+   * session is retried, and fails with this error if it has used up its attempts (see {@link
+   * JobQueue#retry}).
    */
   private @Nullable RaftException endReason;
 
@@ -330,8 +341,8 @@ final class WriterSession {
   private void refuse(WriterRequest job, RuntimeException reason) {
     if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
       // The query is resuming from an offset that is not part of this group's history, which can
-      // happen after a restore. Store the rejection, because the offset would look valid once new
-      // writes have passed it.
+      // happen after a restore. Store the offset so that it is always rejected. Otherwise it would
+      // look valid once new writes have received higher offsets.
       sequencer.addStep(OffsetGaps.refusal(fetch.seen()));
     }
     confirmations.refuse(job, reason);

@@ -9,15 +9,19 @@ import java.util.function.Supplier;
 
 /**
  * The settings and services that all writers of a node share. A writer is the actor that executes
- * the requests to one event group (see {@link WriterActor}). An event group is a Raft group that
- * stores a share of the event store's entities.
+ * the requests to one event group while this node leads that group (see {@link WriterActor}). An
+ * event group is a Raft group that stores a share of the event store's entities. The writer
+ * replicates its changes in <em>batches</em> of puts and deletes, each of which is one Raft
+ * command.
  *
  * @param groups the number of event groups, among which the node's caches and threads are divided
  * @param headCacheBytes the total memory for the cached head records (the sequence numbers of
  *     entities) of all writers
- * @param maxBatchBytes the maximum size of the puts and deletes in one batch, at least 63 KiB
+ * @param maxBatchBytes the maximum size of the puts and deletes in one batch. It is at least 63
+ *     KiB, because a batch may exceed the setting {@code max-command-size} by 64 KiB, of which 1
+ *     KiB is reserved for its header
  * @param doubtTimeout how long a writer keeps trying to learn the outcome of the batches that were
- *     in flight when its session stopped
+ *     in flight when it had to stop writing, for example because this node lost the leadership
  * @param activeFormat returns the cluster's active format version, which determines the formats in
  *     which data may be written
  * @param evictions returns the evictions of nodes from the cluster that this node knows of. It

@@ -79,7 +79,7 @@ final class CassandraHistory {
   private String newestWriter = "";
 
   /**
-   * The time at which the previous item of this entity was placed on the timeline. This time never
+   * The time at which the previous event of this entity was placed on the timeline. This time never
    * decreases, even if a writer's clock went backward, so the events stay in the order of their
    * sequence numbers.
    */

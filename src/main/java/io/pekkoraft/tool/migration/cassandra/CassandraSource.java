@@ -21,10 +21,11 @@ import java.util.function.Consumer;
  * Reads the events and snapshots of pekko-persistence-cassandra, or of version 1.0 of Akka's
  * plugin, as the source of an import into this library's event store.
  *
- * <p>The source scans whole tables. Queries by persistence id would need the correct partition size
- * and a complete list of ids, and would silently return too few rows without them. The scanned rows
- * are sorted by entity on disk. A {@link CassandraHistory} then decides which events of each entity
- * are kept, and the {@link CassandraTimeline} assigns their offsets.
+ * <p>The source scans whole tables. Queries by persistence id would need a complete list of ids,
+ * and the number of events per Cassandra partition with which the plugin was configured. If either
+ * were wrong, the queries would silently return too few rows. The scanned rows are sorted by entity
+ * on disk. A {@link CassandraHistory} then decides which events of each entity are kept, and the
+ * {@link CassandraTimeline} assigns their offsets.
  */
 public final class CassandraSource implements RowSource {
   private static final String UNREADABLE = "These rows are damaged. Repair or delete them.";

@@ -21,8 +21,9 @@ import java.util.function.Consumer;
  *
  * <p>Each projection is sorted among the events at the time of its stored offset, and receives the
  * new offset of the event before it. For example, with events at the times 3, 5 and 9, a projection
- * at time 7 receives the offset of the event at time 5. An event is never sorted earlier than its
- * own time, so all events that a projection has yet to process come after its new offset.
+ * at time 7 receives the offset of the event at time 5. To keep the events of an entity in order,
+ * the caller may add an event with a later time than its own, but never with an earlier time. All
+ * events that a projection has yet to process therefore come after its new offset.
  *
  * <p>Projections have read the <em>tag view</em>, the table in which the plugin stores a copy of
  * each tagged event. If an event before a projection's offset is missing from the tag view, the
@@ -36,9 +37,9 @@ final class CassandraTimeline {
 
   /**
    * The facts about the events of one tag, or of all tags, that determine where a projection
-   * continues. {@code lastDropped} is the time of the latest event that only the tag view has and
-   * that the copy omits. {@code beforeFirstMissing} is the new offset that precedes the first event
-   * that is missing from the tag view.
+   * continues. {@code lastDropped} is the time of the latest event that the migration omits because
+   * it is in the tag view but not in the journal table. {@code beforeFirstMissing} is the new
+   * offset that precedes the first event that is missing from the tag view.
    */
   private static final class Feed {
     boolean exists;
@@ -93,7 +94,9 @@ final class CassandraTimeline {
     }
   }
 
-  /** Records an event that queries for the given tags used to return, but that the copy omits. */
+  /**
+   * Records an event that queries for the given tags used to return, but that the migration omits.
+   */
   void drop(TimeUuid time, Set<String> tags) {
     for (var tag : tags) {
       update(
@@ -109,7 +112,7 @@ final class CassandraTimeline {
    * Assigns the offsets, and passes all items to {@code rows} in offset order. Returns the lines
    * that tell the operator from which offset each projection continues.
    *
-   * @param dropsUnprojected true if the operator accepts that the copy omits events that a
+   * @param dropsUnprojected true if the operator accepts that the migration omits events that a
    *     projection may not have processed yet
    */
   List<String> end(boolean dropsUnprojected, Consumer<SourceRow> rows) {

@@ -35,8 +35,9 @@ record TimeUuid(long ticks, long node) {
   /**
    * The upper limit for the time component of a new offset, in milliseconds since 2010. It
    * corresponds to the year 2078. An event with a later time, which only a wrong clock produces,
-   * receives an offset just after this limit. Imported offsets must stay below 2^53, and the limit
-   * leaves room for such events.
+   * receives an offset just after this limit. The limit leaves room for such events below 2^53.
+   * Imported offsets must stay below that value, because the event store reserves the higher
+   * offsets for its own writes.
    */
   private static final long MAX_MILLIS = 63L << 35;
 
@@ -50,11 +51,12 @@ record TimeUuid(long ticks, long node) {
    * row needs an offset, which is derived from this time. The time is in 2010, before the plugin
    * existed. It is derived from a hash of the id, so few other ids have the same time.
    *
-   * <p>The time is late enough that its offset is at least 2^44. This matters if the event store is
-   * later copied into JDBC tables, which need small, consecutive offsets. {@code OffsetRenumbering}
-   * then replaces only the offsets from 2^44 on. It keeps a lower offset that a projection has
-   * stored, and starts the new numbers after it. A projection may have stored the placeholder's
-   * offset, so a value just below 2^44 would make all new numbers very large.
+   * <p>The time is at least 2^32 ms after the start of 2010, so that its offset is at least 2^44.
+   * This matters if the event store is later copied into JDBC tables, which need small, consecutive
+   * offsets. {@code OffsetRenumbering} then keeps the offsets below 2^44, including those that
+   * projections have stored, and numbers all other offsets consecutively after the highest kept
+   * offset. If a projection had stored a placeholder's offset just below 2^44, all new numbers
+   * would be very large.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();

@@ -23,8 +23,9 @@ import java.util.function.Consumer;
  *
  * <p>An export contains more than entities, and the user may have edited it, for example to rename
  * persistence ids. This class passes each line of the {@link ExportFile} to the class that handles
- * its type: {@link EntityLines}, {@link ProjectionLines}, or {@link MissingHistory} for the records
- * of events that were deleted or that a restore from a backup has discarded.
+ * its type: {@link EntityLines}, {@link ProjectionLines} or {@link MissingHistory}. The last of
+ * these collects the records that say where events are missing, because the events were deleted or
+ * a restore from a backup has discarded them.
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
  * would never see the edits before that offset. A file with edited events or states is therefore

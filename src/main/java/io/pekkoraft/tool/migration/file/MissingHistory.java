@@ -84,10 +84,10 @@ final class MissingHistory {
    *
    * @param topic the hash of the topic that has lost events
    * @param offset the highest offset among the deleted events
-   * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, or
-   *     0 if the events were deleted in another way. A removal, such as {@code ctl delete-entity}
-   *     makes, is a deletion that tells projections that start later to ignore the entity (see
-   *     {@link DeletionMark#removedAt})
+   * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, for
+   *     example with {@code ctl delete-entity}, or 0 if the events were deleted in another way.
+   *     Unlike other deletions, a removal tells the projections that start later to ignore the
+   *     entity (see {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion marker must be positive.");
@@ -96,10 +96,10 @@ final class MissingHistory {
         "The `removedAt` of a deletion marker must be greater than its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
-    // The ANY_SLICE key decides whether the topics into which an edit has moved events receive a
-    // mark too (see inheritMarks). Omit the key if the mark comes from the removal of a whole
-    // entity. After an edit, all projections start again from the beginning, and a projection that
-    // starts after a removal does not count the removed entity's events as missed.
+    // The ANY_SLICE key passes this mark on to the topics into which an edit has moved events (see
+    // inheritMarks). The mark of a removed entity need not be passed on. After an edit, all
+    // projections start again from the beginning. They thus start after the removal, and ignore
+    // that entity.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }
@@ -115,9 +115,9 @@ final class MissingHistory {
 
   /**
    * Adds deletion marks for an entity whose events were deleted in another journal. The marks apply
-   * to the entity's type, to all events of its namespace, and to every tag, because the tags of the
-   * deleted events are unknown. Their offsets are unknown too, so the marks use {@link
-   * DeletionMark#UNKNOWN_OFFSET}.
+   * to the entity's type, to all events of its {@link Namespace} (the data of one plugin
+   * configuration), and to every tag, because the tags of the deleted events are unknown. Their
+   * offsets are unknown too, so the marks use {@link DeletionMark#UNKNOWN_OFFSET}.
    */
   void addDeletedEventsOf(String id) {
     var slice = Slices.sliceOf(id);
@@ -129,9 +129,10 @@ final class MissingHistory {
   /**
    * Records the topics into which an edit has moved an event by renaming its entity or changing its
    * tags. Deleted events are not in the file, but the same edit might have moved them into these
-   * topics too. Such a topic therefore receives a deletion mark if the event's former entity type
-   * has a mark with {@code removedAt} 0 in any slice. The marks are added later, in {@link #write},
-   * because that condition is known only after the whole file has been read.
+   * topics too. Such a topic therefore receives a deletion mark if any events of the former entity
+   * type were deleted, which means that this type has a mark with {@code removedAt} 0 in any slice.
+   * The marks are added later, in {@link #write}, because that condition is known only after the
+   * whole file has been read.
    *
    * @param exported the id and the tags with which the event was exported
    * @param now the id and the tags that the event has in the file
@@ -170,9 +171,10 @@ final class MissingHistory {
   }
 
   /**
-   * Stores the records of all slices in the target. This method must be called before the entities
-   * are written, because the event store must receive a slice's {@link ImportSlice} request before
-   * any row that keeps its exported offset.
+   * Stores the records of all slices in the target. This method must be called before the events
+   * and durable states are imported with their original offsets. The target rejects an imported
+   * offset that is ahead of its own offsets, and the {@link ImportSlice} requests of this method
+   * move its own offsets past {@code lastOffset}.
    *
    * @param lastOffset the last offset of the imported history
    */

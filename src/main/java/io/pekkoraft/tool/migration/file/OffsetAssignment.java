@@ -60,8 +60,9 @@ final class OffsetAssignment {
 
   /**
    * Passes a row on with its offset, or buffers it until {@link #finish} if its offset must move to
-   * another slice. An event or a state without an offset receives an offset after all exported
-   * offsets and after the offsets of earlier lines.
+   * another slice. An event or a state may have no offset, for example if it was added to the
+   * export file by hand. It then receives an offset after all exported offsets, and after the
+   * offsets that earlier rows have received in this way.
    *
    * @param exportedId the persistence id with which the row was exported, before any renaming
    */
@@ -100,7 +101,8 @@ final class OffsetAssignment {
 
   /**
    * Assigns new offsets to the buffered rows, and passes the rows on in the order of their exported
-   * offsets. Returns the last offset of the imported history.
+   * offsets. Returns the last offset of the exported store, or the highest newly assigned offset if
+   * that is greater.
    */
   long finish() {
     waiting.entries().forEach(this::move);
@@ -122,9 +124,11 @@ final class OffsetAssignment {
   }
 
   /**
-   * Returns the gaps of each slice, indexed by slice. A gap is a range of offsets that no write has
-   * used, and within which no query may resume. If a renamed or added row now has an offset inside
-   * an exported gap, the gap is split to exclude that offset.
+   * Returns the exported gaps of each slice, indexed by slice. A gap is a range of offsets whose
+   * writes, if there were any, have been discarded, for example by a restore from a backup. No
+   * query may resume from an offset in a gap, because its reader has seen a write that no longer
+   * exists. If a renamed or added row now has an offset inside a gap, the gap is split to exclude
+   * that offset.
    */
   List<List<OffsetRange>> gapsBySlice(List<ExportLine.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();

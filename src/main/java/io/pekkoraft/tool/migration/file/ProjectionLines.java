@@ -42,10 +42,10 @@ import java.util.Optional;
  * skipped events (events that it was told to pass without processing them), and the rows of its
  * view (the tables that the projection maintains in the event store).
  *
- * <p>An edited event or state anywhere in the file prevents the import of every projection, because
- * a projection would continue from its stored offset and never see the edits before that offset.
- * The rows of the view are therefore buffered on disk until the whole file has been read, and are
- * written after the entities.
+ * <p>If a user has edited any event or durable state in the file, no projection is imported,
+ * because a projection would continue from its stored offset and never see the edits before that
+ * offset. The rows of the view are therefore buffered on disk until the whole file has been read,
+ * and are written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
@@ -82,11 +82,11 @@ final class ProjectionLines {
    * Converts the exported state of one projection instance (the part of a projection that has one
    * {@code ProjectionId}).
    *
-   * <p>The event store keeps a request to pause or resume both for the whole projection and for
-   * each instance, together with the offset at which the request was written. The request with the
-   * higher offset applies. An export contains only the resulting value for each instance, so the
-   * instance's request must win. It is therefore stored with the artificial offset 2, and {@link
-   * #write} stores the projection's request with the offset 1.
+   * <p>The event store keeps the latest request to pause or resume, both for the whole projection
+   * and for each instance. The later of the two requests applies, which is the one with the higher
+   * {@link Pause#at}. An export contains only the resulting value for each instance, so the
+   * instance's request must count as the later one. It therefore gets the artificial value 2, and
+   * {@link #write} gives the projection's request the value 1.
    */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =

@@ -51,9 +51,14 @@ public final class CopyToJdbc {
   private final OffsetRenumbering numbers;
 
   /**
-   * The file that preserves {@link OffsetRenumbering#base} for later runs. The copy keeps the
-   * offsets up to the base unchanged, and replaces higher offsets with the consecutive numbers
-   * after it. The base depends on the offsets that the projections have stored, and {@link
+   * The file that preserves {@link OffsetRenumbering#base} for later runs.
+   *
+   * <p>The event store's offsets are far apart, but pekko-persistence-jdbc treats each unused
+   * number as an open transaction. The copy therefore replaces the offsets above the base with the
+   * consecutive numbers after it. The offsets up to the base were once imported from JDBC tables,
+   * and are kept.
+   *
+   * <p>The base depends on the offsets that the projections have stored, and {@link
    * #translateOffsets} overwrites these offsets, so a later run could not compute the same base
    * again.
    */

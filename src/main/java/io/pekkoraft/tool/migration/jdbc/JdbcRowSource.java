@@ -28,16 +28,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the tables of pekko-persistence-jdbc as the source of an import into this library's event
- * store. An import may consist of several runs, and this source fetches all rows in each run. This
- * source is used where the incremental {@link JdbcSource} does not work: for MySQL and MariaDB,
- * whose rows have no version that would reveal a change, and for the plugin's legacy schema, whose
- * blobs must be decoded before they can be checked.
+ * store. An import may consist of several runs, and this source fetches all rows in each run.
+ *
+ * <p>The incremental {@link JdbcSource} instead lets the database examine the rows and find the
+ * changes. That does not work in two cases, in which this source is used. In MySQL and MariaDB, the
+ * rows have no version that would reveal a change. The plugin's legacy schema stores each event as
+ * a serialized blob, which the database cannot look into.
+ *
+ * <p>With its usual collations, MySQL treats names such as {@code bob} and {@code Bob} as equal,
+ * whereas the event store compares names exactly. For a name that is stored in several spellings,
+ * the operator therefore chooses the one that all its rows get in the import (see {@link
+ * NameSpellings}).
  *
  * @param tagSeparator the separator between the tags of an event in the legacy schema, or the empty
  *     string if the operator has not specified it
- * @param ids the spellings that the operator has chosen for persistence ids that MySQL treats as
- *     equal (see {@link NameSpellings})
- * @param tags the spellings that the operator has chosen for tags that MySQL treats as equal
+ * @param ids the spellings that the operator has chosen for persistence ids
+ * @param tags the spellings that the operator has chosen for tags
  */
 public record JdbcRowSource(
     JdbcTables tables, String tagSeparator, Set<String> ids, Set<String> tags)
@@ -117,9 +123,9 @@ public record JdbcRowSource(
 
     private EntityItem event(ResultSet row) throws SQLException, IOException {
       var number = row.getLong("sequence_number");
-      // Check the column "deleted" before decoding the event. The plugin sets only this column when
-      // it marks an event as deleted, so a blob of the legacy schema would still decode as a live
-      // event.
+      // Check the column "deleted" before decoding the event. When the plugin marks an event as
+      // deleted, it changes no other column, so a blob of the legacy schema would still decode as a
+      // live event.
       if (row.getBoolean("deleted")) {
         return new EntityItem.Deletion(number);
       } else if (!tables.isLegacy(Part.EVENTS)) {

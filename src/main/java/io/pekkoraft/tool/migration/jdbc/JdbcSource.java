@@ -35,8 +35,8 @@ import java.util.function.Consumer;
  *
  * <p>PostgreSQL computes a {@link Fingerprint} (a compact summary) of each persistence id's rows,
  * so that a run has to fetch only the ids that have changed. The hash of a row covers the system
- * column {@code xmin}, the id of the transaction that wrote the row, so computing it reads no
- * payloads.
+ * column {@code xmin}, the id of the transaction that wrote the row. Each update of the row changes
+ * {@code xmin}, so the hash detects changes without reading any payloads.
  *
  * <p>The highest value of the column {@code ordering} cannot be used to find changes: the column
  * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it.
@@ -49,7 +49,8 @@ public final class JdbcSource implements MigrationSource {
 
   /**
    * An SQL template that runs a subquery once for each of several ranges of rows. The subquery
-   * refers to the current range as {@code id}, {@code low} and {@code high}.
+   * refers to the current range as {@code id} (the persistence id), {@code low} (exclusive) and
+   * {@code high} (inclusive). The two bounds are sequence numbers or revisions.
    */
   private static final String IN_RANGES =
       "SELECT r.* FROM unnest(?::text[], ?::bigint[], ?::bigint[]) AS wanted(id, low, high),"
@@ -140,9 +141,10 @@ public final class JdbcSource implements MigrationSource {
   }
 
   /**
-   * Reports the tags that are too long for the event store. Only tags of more than 1000 bytes are
-   * fetched, because a shorter tag fits regardless of the database's encoding and the target's
-   * namespace.
+   * Reports the tags that are too long for the event store, whose limit is 4096 bytes of UTF-8.
+   * Only tags of more than 1000 bytes in the database's encoding are fetched. A shorter tag always
+   * fits: it has at most 4000 bytes in UTF-8, which leaves room for the short prefix (the
+   * namespace) that the event store may add.
    *
    * @param rows an SQL table expression with the columns {@code persistence_id} and {@code tag}
    */

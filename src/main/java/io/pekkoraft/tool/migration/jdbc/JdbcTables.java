@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  * JdbcSource} and {@link JdbcRowSource} have in common.
  *
  * <p>An application does not have to use all of the plugin's tables. However, if a renamed table
- * were mistaken for an unused table, its data would be lost silently. The source is therefore
- * rejected if a table is missing or empty, and another table with the typical columns may hold its
- * data.
+ * were mistaken for an unused table, its data would be lost silently. If a table is missing or
+ * empty, this class therefore looks for other tables with the typical columns. If such a table may
+ * hold the data, the source is rejected until the operator says which table the application uses.
  */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";

@@ -10,10 +10,10 @@ import java.util.stream.LongStream;
  *
  * <p>The event store's offsets are derived from a time, so they are large and far apart. They
  * cannot be copied, because pekko-persistence-jdbc assumes that each unused number belongs to an
- * open transaction, and iterates over these numbers. Offsets that were originally imported from
- * JDBC tables are therefore kept, and all other offsets are replaced with the consecutive numbers
- * that follow. For example, if the original tables ended at offset 1200, the first later event
- * receives 1201.
+ * open transaction, and iterates over these numbers. Only the offsets that were originally imported
+ * from JDBC tables are kept. All other offsets are replaced with the consecutive numbers that
+ * follow. For example, if the original tables ended at offset 1200, the first later event receives
+ * 1201.
  *
  * <p>Events and durable states share one numbering, so an offset can be translated without knowing
  * from which query it came.
@@ -24,8 +24,8 @@ import java.util.stream.LongStream;
 record OffsetRenumbering(long base, long[] replaced) {
   /**
    * The exclusive upper limit for offsets that are assumed to come from a database sequence, and
-   * are therefore kept. Higher offsets are derived from a time, either by the event store or by an
-   * import from Cassandra.
+   * are therefore kept. A sequence does not reach this value in practice. The offsets that the
+   * event store or an import from Cassandra derives from a time are far above it.
    */
   private static final long MAX_COUNTED = 1L << 44;
 

@@ -66,10 +66,11 @@ public record ProjectionOffsets(
         }
         var readsJournal =
             projection.instance(stored.key()).filter(it -> !it.sources().isEmpty()).isPresent();
-        // Do not translate the offset of a projection that fills a view. The view's rows are not
-        // copied, so the application must return to the SQL table that it used as its read model
-        // before it migrated to the event store. That table has not been updated since, so its
-        // projection must continue from the old offset that is still in the offset table.
+        // Do not translate the offset of a projection that fills a view, because the view's rows
+        // are not copied. If the view once replaced a SQL table that a JdbcProjection filled, the
+        // application returns to that outdated table. The JdbcProjection must then continue from
+        // where it was stopped, so its row in the offset table must not get the view's newer
+        // offset.
         var offset =
             stored
                 .value()

@@ -54,9 +54,9 @@ public interface DowningEnvironment {
   void overrideDetector(Map<NodeIncarnation, Boolean> availability);
 
   /**
-   * Returns this node's placement table, or empty if the node has no table yet. A node with a data
-   * directory saves a table to disk before this method returns it. The methods declared below may
-   * be called only when a table is present.
+   * Returns this node's placement table, or empty if the node has no table yet. On a node with a
+   * data directory, the returned table has already been saved to disk. The methods declared below
+   * may be called only when a table is present.
    */
   Optional<PlacementTable> table();
 

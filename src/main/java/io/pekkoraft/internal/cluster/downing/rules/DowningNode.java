@@ -46,18 +46,19 @@ import java.util.stream.Collectors;
  *       the last leases that these voters granted to the member have expired.
  * </ol>
  *
- * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
+ * For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
  * itself, and A proposes to evict C. A and B then wait for the stop margin of 1 s, plus an
  * allowance for clock drift, before they down C. The stop margin is the time that C is given to
- * stop its entities. After a node starts, or when renewals are slow, a lease is up to three times
- * as long as configured.
+ * stop its entities. A node that has just started, or whose renewals are slow, requests a lease of
+ * up to three times the configured duration, so that mere slowness does not make it down itself. If
+ * such a node fails, downing it takes correspondingly longer.
  *
  * <p>Any two quorums share a voter, so after step 3 the member cannot hold a lease from any quorum.
  * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are
- * two exceptions. First, a paused process cannot stop itself. Second, a member that refuses
- * connections is by default assumed to have exited, and is downed without waiting for its lease to
- * expire. To cover these cases, the event store <em>fences</em> an evicted member, which means that
- * it rejects the member's requests.
+ * two exceptions. First, a paused process cannot stop itself. Second, if a member refuses
+ * connections, its process is by default assumed to have ended, and the member is downed without
+ * waiting for its lease to expire. To cover these cases, the event store <em>fences</em> an evicted
+ * member, which means that it rejects the member's requests.
  *
  * <p>On every node, this class maintains the node's own lease. On a node that is a voter, it also
  * grants leases. Times are in nanoseconds since the creation of this object. This class is not
@@ -190,9 +191,10 @@ public final class DowningNode {
     var members = environment.members();
     var now = clock.getAsLong();
     // A long gap between two ticks means that this process was paused, for example by garbage
-    // collection. Extend this node's lease once, so that the node has time to renew it. If the node
-    // is a voter, also give the other members time to renew their leases. A shorter pause needs no
-    // special handling, because a lease outlasts it.
+    // collection. All nodes may have been paused together, so extend this node's lease once to give
+    // it time to renew. If the node was evicted in the meantime, the event store fences it (see the
+    // class comment). If the node is a voter, also give the other members time to renew their
+    // leases. A shorter pause needs no special handling, because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -220,8 +222,9 @@ public final class DowningNode {
   /**
    * Returns true if this node should adopt the placement table {@code next}, which is normally the
    * case if the table has a higher version. A table with a different id comes from data directories
-   * that were emptied or restored. A node that has held a lease ignores such a table, so its lease
-   * expires and the node shuts down.
+   * that were emptied or restored. A node that has held a lease ignores such a table. Voters that
+   * use the new table ignore the node's renewals, which carry the old id, so its lease expires and
+   * the node shuts down.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0

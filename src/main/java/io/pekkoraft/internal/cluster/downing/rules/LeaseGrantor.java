@@ -26,10 +26,14 @@ import java.util.stream.Collectors;
  * of it.
  *
  * <p>The grantor grants a lease to each node incarnation (one run of a node) that its placement
- * table does not list as evicted. It also tracks which members have failed to renew their leases,
- * and attaches these {@link Findings} to each grant. Grants are recorded only in memory, so a
- * restarted voter must assume that it has just granted the longest possible lease to every member.
- * Times are in nanoseconds since the node started.
+ * table does not list as evicted. Each member chooses the duration of its lease. It normally
+ * requests the <em>configured lease</em>. After its start, or if its renewals are slow, it requests
+ * up to three times as much, which is the <em>longest lease</em>.
+ *
+ * <p>The grantor also tracks which members have failed to renew their leases, and attaches these
+ * {@link Findings} to each grant. Grants are recorded only in memory, so a restarted voter must
+ * assume that it has just granted the longest lease to every member. Times are in nanoseconds since
+ * the node started.
  */
 final class LeaseGrantor {
   private static final long FORGET_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
@@ -214,8 +218,10 @@ final class LeaseGrantor {
 
   /**
    * Returns all cut links, that is, pairs of members that both renew their leases although one of
-   * them receives no heartbeat responses from the other. The result is empty until at least one
-   * link has been cut for as long as the longer lease of its two members.
+   * them receives no heartbeat responses from the other. Reporting such a link can get one of its
+   * members evicted (see {@link CutLinks}), which a brief interruption must not cause. The result
+   * is therefore empty until at least one link has been cut for as long as the longer lease of its
+   * two members.
    */
   private List<Link> cutLinks(long now) {
     var leases = new LinkedHashMap<Link, Long>();

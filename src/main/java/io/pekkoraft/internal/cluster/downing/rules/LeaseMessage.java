@@ -30,10 +30,13 @@ public sealed interface LeaseMessage {
    * @param leaseNanos the requested duration of the lease
    * @param isHolder true if a quorum has granted the sender a lease before, which means that the
    *     sender shuts down when its lease expires
-   * @param evictionCount the number of evictions that the sender's placement table has counted
-   * @param suspects the members that may have to be removed, because they are unreachable, exiting
-   *     or evicted
-   * @param silent the members that do not respond to the sender's Pekko Cluster heartbeats
+   * @param evictionCount the number of evictions so far, according to the sender's placement table.
+   *     From this number, the voter derives {@link Findings#uninformed}
+   * @param suspects the members that are unreachable according to Pekko's gossip, are exiting, or
+   *     have been evicted but are still in the cluster. The voter sets a deadline for each suspect
+   *     that has never held a lease, so that such a member can become {@link Findings#overdue} too
+   * @param silent the members that do not respond to the sender's own Pekko Cluster heartbeats.
+   *     From these lists, the voter derives {@link Findings#cutLinks}
    */
   record Renewal(
       String tableId,
@@ -52,7 +55,8 @@ public sealed interface LeaseMessage {
    * carries three values from the voter's placement table: the table's version, its number of
    * evictions, and the current set of voters ({@link LeaseQuorum}).
    *
-   * @param voter the number by which the placement table identifies the voter's data directory
+   * @param voter identifies the sender. The placement table numbers the data directories of all
+   *     nodes, and this is the number of the sender's directory
    * @param to the uid of the member that sent the renewal
    * @param leaseNanos the duration of the granted lease, counted from {@code sentAt}. The value
    *     {@link #EVICTED} means that the voter permanently denies the lease
@@ -77,12 +81,13 @@ public sealed interface LeaseMessage {
    *
    * @param overdue the members that have not renewed their leases in time
    * @param ended the members whose processes have exited
-   * @param expired the members that are evicted, and have had time to stop since the last lease
-   *     from this voter expired
+   * @param expired the evicted members that have had time to stop. The last lease that this voter
+   *     granted to such a member has expired, and a safety margin has passed as well
    * @param uninformed the members that have not yet seen an eviction that this voter has seen
    * @param cutLinks the pairs of members in which at least one member cannot reach the other,
-   *     although both renew their leases. The list is empty until some link has been cut for the
-   *     duration of a lease
+   *     although both renew their leases. Reporting such a link can get one of its members evicted,
+   *     which a brief interruption must not cause. The list is therefore empty until some link has
+   *     been cut for the duration of a lease
    */
   record Findings(
       List<Long> overdue,

@@ -45,15 +45,19 @@ final class MemberLease {
 
   private final DowningSettings settings;
 
-  /** The latest grant of each voter, by the number of its data directory. */
+  /**
+   * The latest grant of each voter. A voter is identified by the number that the placement table
+   * has assigned to its data directory.
+   */
   private final Map<Integer, Grant> grants = new TreeMap<>();
 
   private final RecentDelays gaps = new RecentDelays();
 
   /**
-   * The voters that grant the lease, according to the newest placement table that this node has
-   * adopted or that a voter has reported in a grant. Because grants also update the quorum, the
-   * node can keep its lease even if its own disk cannot save a new table.
+   * The voters that grant the lease, according to the newest placement table that this node uses or
+   * that a voter has reported in a grant. A node that stores data uses a new table only after it
+   * has saved the table. Because grants also update the quorum, the node can keep its lease even if
+   * its disk cannot save the table.
    */
   private LeaseQuorum quorum;
 
@@ -161,8 +165,9 @@ final class MemberLease {
    * recently and no voter has reported a finding. A finding is a voter's observation about any
    * member, for example that the member has not renewed its lease in time.
    *
-   * <p>Voters consider a renewal outdated after {@link DowningNode#RECENT_NANOS}. Even with a long
-   * lease, renewals are therefore skipped for at most a quarter of that time.
+   * <p>Voters consider a renewal outdated after {@link DowningNode#RECENT_NANOS}. To keep its
+   * latest renewal from becoming outdated, the node skips renewals for at most a quarter of that
+   * time, even if the lease is long.
    */
   boolean needsNoRenewal(long now) {
     var limit =

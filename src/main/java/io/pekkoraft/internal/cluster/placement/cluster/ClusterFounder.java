@@ -18,19 +18,22 @@ import org.slf4j.LoggerFactory;
  * this class adds the waiting times for which each condition must hold. Not thread-safe.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and also the
- * members of the Pekko Cluster. The placement group is the Raft group that stores this table. An
- * eviction is a decision, recorded in the table, that a node must leave the Pekko Cluster. A member
- * lease is the time-limited permission to keep running that a member must renew with the placement
- * group.
+ * members of the Pekko Cluster. A member is one run of a node, so a node that has restarted is no
+ * longer the recorded member. The placement group is the Raft group that stores this table. An
+ * eviction is a decision, recorded in the table, that a member must leave the Pekko Cluster. A
+ * member lease is the time-limited permission to keep running that a member must renew with the
+ * placement group.
  *
  * <p>A cluster is replaced in two steps:
  *
  * <ol>
  *   <li>The node that leads the placement group finds that none of the members recorded in the
- *       placement table is reachable. After {@link #SEARCH_TIME}, or immediately if all members are
- *       known to have restarted, it commits a table that evicts those members. Normally the node
- *       also records itself in that table as the <em>founding member</em>, which is the node that
- *       may form the next cluster.
+ *       placement table is reachable. After {@link #SEARCH_TIME}, or immediately if the nodes of
+ *       all these members are known to have restarted, it commits a table that evicts the members.
+ *       In that table, the node records itself as the <em>founding member</em>, which is the node
+ *       that may form the next cluster. If a seed node or Cluster Bootstrap has already formed a
+ *       new cluster, the table records the members of that cluster instead, and there is no second
+ *       step.
  *   <li>The founding member waits until the former members' leases have expired, and then forms the
  *       cluster.
  * </ol>
@@ -71,8 +74,8 @@ final class ClusterFounder {
   private long lastTickNanos;
 
   /**
-   * True once the search for recorded members has been logged. This flag and the next one ensure
-   * that each of the two waits is logged only once.
+   * True once the search for recorded members has been logged. This flag ensures that the search is
+   * logged only once, and the next flag does the same for the wait for the former members' leases.
    */
   private boolean hasLoggedSearch;
 
@@ -80,7 +83,9 @@ final class ClusterFounder {
 
   /**
    * The version of the first placement table in which this node saw itself recorded as the founding
-   * member, or {@code Long.MAX_VALUE} if there was no such table.
+   * member, or {@code Long.MAX_VALUE} if there was no such table. The former members cannot renew
+   * their leases once a quorum of the placement group has this version. The wait for their leases
+   * to expire starts only then, and {@link #leasesRefused} measures it.
    */
   private long foundingVersion = Long.MAX_VALUE;
 

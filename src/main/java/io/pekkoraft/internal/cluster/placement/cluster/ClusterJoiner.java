@@ -101,10 +101,16 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Returns true if a node that later forms a new Pekko Cluster in place of this node's cluster
-   * would first wait for this node to stop (see {@link FoundingRules#isKnownToFounders}). The
-   * result is always true with the downing provider of another library, because the placement group
-   * then neither replaces clusters nor records members.
+   * Returns true if the placement table records this node as a cluster member, or records its data
+   * directory.
+   *
+   * <p>If all members become unreachable, the placement group lets another node form a new Pekko
+   * Cluster. That node, the founder, first waits until the recorded nodes must have stopped. A node
+   * that is not recorded could keep running unnoticed beside the new cluster (see {@link
+   * FoundingRules#isKnownToFounders}).
+   *
+   * <p>The result is always true with the downing provider of another library, because the
+   * placement group then does not form clusters.
    */
   public boolean isKnownToFounders(NodeDirectory directory, PlacementTable table) {
     return cluster.provider() == Provider.OTHER
@@ -140,8 +146,9 @@ public final class ClusterJoiner {
     var self = rules.directory().self();
     // Forbid Cluster Bootstrap to form a new cluster if any node with this table has a data
     // directory, because the placement group then decides when a cluster is formed. If no such node
-    // has a directory, the table may be left over from before all directories were emptied. The
-    // placement group is then gone, and Bootstrap must be able to form a new cluster.
+    // has a directory, all directories may have been emptied, and the table may survive only in the
+    // memory of nodes that store no data. The placement group is then gone, and Bootstrap must be
+    // able to form a new cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
@@ -201,7 +208,8 @@ public final class ClusterJoiner {
     } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
       // Pekko lets the first seed node form a new cluster if no other seed node responds within
       // seed-node-timeout, and each call restarts that timeout. The first seed node therefore never
-      // retries, and makes this call only to replace an attempt that had other targets.
+      // retries. It makes this call only if its previous attempt was to join through a different
+      // list of nodes.
       join(seeds, nowNanos);
     }
   }

@@ -54,9 +54,10 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
    *
    * <p>The main cluster is the cluster whose members the placement table records. Failing that, a
    * cluster with a seed node is preferred, because restarted nodes join through the seed nodes. The
-   * next criterion is the number of nodes whose data directory is in use. Nodes without a data
-   * directory are not counted, because they do not necessarily exchange reports with each other. A
-   * tie is broken by node address, and finally by the total number of nodes.
+   * next criterion is the number of nodes that have a data directory in which replicas may run
+   * ({@link NodeReport#open}). Nodes without a data directory are not counted, because they do not
+   * necessarily exchange reports with each other, so that different nodes could arrive at different
+   * counts. A tie is broken by node address, and finally by the total number of nodes.
    */
   List<NodeReport> mainCluster() {
     return joined()

@@ -60,7 +60,9 @@ public record DowningSettings(
 
   /**
    * Returns the duration, in nanoseconds, of the longest member lease that a node requests and a
-   * voter of the placement group grants.
+   * voter of the placement group grants. A node requests more than the configured {@code lease}
+   * while it is starting, and when its recent renewals were slow. The limit of three times {@code
+   * lease} bounds how long the other members must wait for a member that has failed.
    */
   public long maxLeaseNanos() {
     return 3 * lease.toNanos();

@@ -13,8 +13,8 @@ import org.apache.pekko.actor.Address;
  * its membership selects the single node that creates the table, namely the oldest member with a
  * data directory.
  *
- * @param directory the latest reports in which this node and the reachable nodes describe
- *     themselves
+ * @param directory the list of nodes (not a data directory). It holds the latest reports in which
+ *     this node and the reachable nodes describe themselves
  * @param members the members of the Pekko Cluster, oldest first
  * @param replicas the number of replicas of each group
  */

@@ -10,18 +10,20 @@ import java.util.stream.Stream;
 
 /**
  * The rules by which the placement group ensures that only one Pekko Cluster exists. The placement
- * group is the Raft group that stores the placement table, which records the nodes that hold the
- * replicas of each group. The methods have no side effects, and {@link ClusterFounder} acts on
- * their results. The rules do not apply if the application uses the downing provider of another
- * library.
+ * group is the Raft group that stores the placement table. That table records the data directory of
+ * each node that stores data, and the replicas that each directory holds. The methods have no side
+ * effects, and {@link ClusterFounder} acts on their results. The rules do not apply if the
+ * application uses the downing provider of another library.
  *
- * <p>The table records the members of the cluster. Each member holds a <em>member lease</em>, which
- * it must renew with a quorum of the placement group's voters, and stops when the lease expires. If
- * no recorded member is reachable, for example after a restart of all nodes, a single log entry
- * evicts all of them (orders them to leave the cluster) and records a <em>founding member</em>, the
- * node that may form the next cluster. Once a quorum of the voters has that entry, no former member
- * can renew its lease. The founding member therefore only has to wait until the last lease has
- * expired.
+ * <p>The table also records the members of the cluster. Each member holds a <em>member lease</em>,
+ * which it must renew with a quorum of the placement group's voters. A member stops when its lease
+ * expires.
+ *
+ * <p>If no recorded member is reachable, for example after a restart of all nodes, the cluster is
+ * <em>replaced</em>. A single log entry evicts all members (orders them to leave the cluster) and
+ * records one node as the only member. This <em>founding member</em> may form the next cluster.
+ * Once a quorum of the voters has that entry, no former member can renew its lease. The founding
+ * member therefore only has to wait until the last lease has expired.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {
@@ -56,7 +58,8 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns true if this node can reach a quorum of the placement group, but neither the cluster
-   * that the table records nor a recorded founding member.
+   * that the table records nor a recorded founding member. The quorum must have a stored table,
+   * whose version is at least 1.
    */
   boolean isClusterMissing() {
     return hasQuorumWith(1)
@@ -82,11 +85,17 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns the addresses of the nodes that may still hold a member lease of a replaced cluster.
-   * These are the former members that are not known to have restarted, and the nodes of unreachable
-   * data directories, because such a node may have joined too late to be recorded as a member.
-   * Directories that the table marks as lost (given up after a long absence) are not considered. A
-   * directory that was restored from a backup may have no address yet, and is then listed by its
-   * node name.
+   * There are two kinds of such nodes:
+   *
+   * <ul>
+   *   <li>The former members that are not known to have restarted.
+   *   <li>The unreachable nodes whose data directories the table records. Such a node may have
+   *       joined the former cluster too late to be recorded as a member. A directory that the table
+   *       marks as lost (given up after a long absence) does not count.
+   * </ul>
+   *
+   * A directory that was restored from a backup may have no address yet. The result then contains
+   * the name of its node instead.
    */
   List<String> possibleLeaseHolders() {
     var present = rules.directory().present();
@@ -103,9 +112,11 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns true if the founding member of a later cluster would count this node among the {@link
-   * #possibleLeaseHolders}, because the table records either this node or its data directory. Until
-   * then, this node could keep running unnoticed after its cluster has been replaced, so it must
-   * not use the event store.
+   * #possibleLeaseHolders}, because the table records either this node or its data directory.
+   *
+   * <p>While the result is false, this node could keep running unnoticed after its cluster has been
+   * replaced. It must then not use the event store (this library's storage for Pekko Persistence),
+   * because an entity could run in both clusters.
    */
   boolean isKnownToFounders() {
     return table().members().contains(self().incarnation())

@@ -21,15 +21,18 @@ import org.apache.pekko.actor.Address;
 /**
  * Maintains the list of all nodes that the cluster status shows. The roster combines three sources:
  * the reports in which the reachable nodes describe themselves, the placement table, and the Pekko
- * Cluster membership. The placement table records the nodes that hold replicas, and the nodes that
- * were evicted (ordered to leave the cluster).
+ * Cluster membership. The placement table records the data directories (in which nodes store their
+ * replicas), and the nodes that were evicted (ordered to leave the cluster).
  *
- * <p>The roster also remembers nodes that have gone down, so that the status can still show their
- * last address and version, and since when they have been unreachable. Not thread-safe.
+ * <p>In this class, a node is <em>down</em> if this node cannot reach it. That is not the member
+ * status {@code Down} of Pekko Cluster, and the node may still be running. The roster remembers
+ * such nodes, so that the status can still show their last address and version, and since when they
+ * have been down. Not thread-safe.
  */
 public final class NodeRoster {
   /**
-   * How long an evicted node without a data directory stays in the roster after it has gone down.
+   * How long an evicted node without a data directory stays in the roster after it has gone down. A
+   * node with a data directory stays for as long as the placement table lists that directory.
    */
   private static final Duration KEEP_EVICTED = Duration.ofMinutes(15);
 
@@ -61,7 +64,7 @@ public final class NodeRoster {
 
   /**
    * Updates the roster from the latest reports, and returns the nodes by name. Call this method
-   * several times a second.
+   * frequently, because a node counts as down since the first call that finds it down.
    */
   public Map<String, Entry> update(NodeDirectory directory, PlacementTable table, Instant now) {
     var rules = new ClusterRules(directory, table, cluster.seedNodes());
@@ -130,8 +133,8 @@ public final class NodeRoster {
                     dataDir.node(), new Sighting(address, uid, label(dataDir.node()), false));
               });
     }
-    // Add members without a data directory from the Pekko Cluster membership, because two such
-    // nodes do not necessarily exchange reports.
+    // Add members without a data directory from the Pekko Cluster membership. If this node has no
+    // data directory either, it does not necessarily receive their reports.
     for (var member : members) {
       var name = hostAndPort(member.address());
       if (!member.mayHaveDataDir()

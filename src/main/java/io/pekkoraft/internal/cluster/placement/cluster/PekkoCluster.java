@@ -42,7 +42,7 @@ public interface PekkoCluster {
     QUORUM,
     /**
      * Any other downing provider. That provider decides which members stay in the cluster, so the
-     * library neither forms a new cluster nor evicts nodes.
+     * library neither forms a new cluster nor forces nodes to leave.
      */
     OTHER
   }
@@ -80,8 +80,10 @@ public interface PekkoCluster {
   Optional<Duration> leaseTimeout();
 
   /**
-   * Returns true if the placement layer may form a new Pekko Cluster. Otherwise that is left to the
-   * first seed node or to Cluster Bootstrap, unless Bootstrap's settings forbid new clusters.
+   * Returns true if the placement layer may form a new Pekko Cluster. That requires the library's
+   * own downing provider. If Cluster Bootstrap is used, its settings must also allow new clusters
+   * and name the library's join decider. If the result is false, only the first seed node or
+   * Bootstrap itself can form a cluster, according to Pekko's own rules.
    */
   default boolean mayFound() {
     return provider() != Provider.OTHER;

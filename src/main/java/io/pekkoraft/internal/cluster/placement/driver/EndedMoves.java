@@ -12,9 +12,10 @@ import java.util.Map;
  * progress). The {@link PlacementDriver} removes them from the table in its next planning round, so
  * that the table changes at most once per round. Not thread-safe.
  *
- * <p>The result of a move is valid only if this driver has written every version of the table since
- * the move's last step started. Otherwise another driver may have finished the move in the meantime
- * and started an identical move, to which the result does not apply.
+ * <p>The driver carries out a move in asynchronous steps, such as adding a learner. The last step
+ * reports the result of the move. That result is valid only if this driver has written every
+ * version of the table since the last step started. Otherwise another driver may have finished the
+ * move in the meantime and started an identical move, to which the result does not apply.
  */
 final class EndedMoves {
   private final Map<Move, StepResult> results = new HashMap<>();

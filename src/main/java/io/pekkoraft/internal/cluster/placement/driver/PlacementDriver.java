@@ -287,8 +287,9 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var next = setup.rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
-      // Forget any earlier result of the same move. This round may have applied the cancellation of
-      // a move and then planned that move again, and the old result would cancel the new move too.
+      // The driver may still remember that an identical move was cancelled: this round may have
+      // dropped that move from the table and then planned it again. Forget the cancellation, or the
+      // next round would drop the new move too.
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
@@ -383,10 +384,11 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    * placement group must wait until a quorum of that group's voters has saved a table that contains
    * the move.
    *
-   * <p>These voters also grant the member leases (the time-limited permissions of cluster members
-   * to keep running), and their own copies of the table determine who counts toward a lease quorum.
-   * Without the wait, voters that do not know of the move could still grant leases as a quorum of
-   * the old voters. See {@code LeaseQuorum}.
+   * <p>The reason is that these voters also grant the member leases (the time-limited permissions
+   * of cluster members to keep running). A lease needs a quorum of the voters, and each node looks
+   * up the voters in its own copy of the table. Without the wait, a majority of the old voters
+   * could be unaware of the move, and keep granting leases without the new voters. See {@code
+   * LeaseQuorum}.
    */
   private boolean mayChangeVoters(Move move) {
     var current = table.orElseThrow();

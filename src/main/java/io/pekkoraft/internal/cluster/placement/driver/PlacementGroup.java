@@ -52,8 +52,8 @@ public final class PlacementGroup {
    * the stored version, or if no table is stored yet and the given table has version 1. Otherwise
    * nothing changes.
    *
-   * @return the table that the group has afterwards, or {@code next} if the group still has no
-   *     table
+   * @return the table that the group has afterwards. If the group still has no table, the result is
+   *     {@code next}, although it was not stored
    */
   public CompletionStage<PlacementTable> store(PlacementTable next) {
     return group.propose(new Replace(next));

@@ -32,7 +32,9 @@ import java.util.stream.Collectors;
  *     the group's state machine
  * @param successors the data directories, by their numbers in the {@link PlacementTable}, to which
  *     leadership should be transferred if the old peer is the leader, in order of preference
- * @param mayChangeVoters false to make the move wait before the step that changes the voters
+ * @param mayChangeVoters false to make the move wait before the step that changes the voters. Only
+ *     a move in the group that stores the placement table has to wait, until a quorum of that
+ *     group's voters knows of the move
  */
 record ReplicaMove(
     Move move, boolean isTargetLost, List<Integer> successors, boolean mayChangeVoters) {
@@ -95,11 +97,12 @@ record ReplicaMove(
    * Returns the given step if it changes nothing, or if the stored placement table still lists the
    * move. Otherwise returns a step that waits.
    *
-   * <p>A driver whose process was paused may still hold a move that finished long ago and has since
-   * been reversed. The table is therefore checked after the group's configuration has been read. If
-   * another driver completes the move after this check, the configuration has a new version, and
-   * the group rejects this step's membership change, which names the old version. If the move is
-   * cancelled after the check, at most a learner is left behind.
+   * <p>A driver whose process was paused may still hold a move that finished long ago, and a later
+   * move may have brought the replica back to the source. The table is therefore checked after the
+   * group's configuration has been read. If another driver completes the move after this check, the
+   * configuration has a new version, and the group rejects this step's membership change, which
+   * names the old version. If the move is cancelled after the check, at most a learner is left
+   * behind.
    */
   CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return step instanceof Report

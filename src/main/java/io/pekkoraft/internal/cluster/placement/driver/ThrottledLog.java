@@ -39,7 +39,10 @@ public final class ThrottledLog {
     /** The data of a replica that was moved away from this node cannot be deleted. */
     REMOVED_PEERS,
 
-    /** The placement table cannot be read or changed. */
+    /**
+     * The placement table, which records where each Raft group has its replicas, cannot be read or
+     * changed.
+     */
     TABLE
   }
 

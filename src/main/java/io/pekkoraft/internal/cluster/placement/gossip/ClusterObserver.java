@@ -29,20 +29,20 @@ import org.apache.pekko.actor.Address;
 public final class ClusterObserver {
   /**
    * How long a data directory must be away before it counts as <em>departed</em>, if its node is no
-   * longer a member of the Pekko Cluster. The driver removes a departed directory from the table if
-   * the directory has no replicas left, and is either lost or draining (being emptied at an
-   * operator's request).
+   * longer a member of the Pekko Cluster. A lost directory that is away counts as departed without
+   * this delay. The driver removes a departed directory from the table if the directory has no
+   * replicas left, and is either lost or draining (being emptied at an operator's request).
    */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
   private final ConditionDurations<Integer> awayTimes = new ConditionDurations<>();
 
   /**
-   * The uid of the process that uses each data directory, by directory number. The entry is no
-   * longer updated once the directory is drained (all its replicas have been moved away so that it
-   * can be removed). A different uid then shows that the directory's node has restarted. Such a
-   * directory counts as departed, so that it is removed from the table and added again as a new
-   * directory.
+   * The uid of the process that uses each data directory, by directory number. The uid is no longer
+   * updated once the directory is drained (all its replicas have been moved away so that it can be
+   * removed). A different uid then shows that the directory's node has restarted. A drained
+   * directory whose node has restarted counts as departed, so that it is removed from the table and
+   * added again as a new directory.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 

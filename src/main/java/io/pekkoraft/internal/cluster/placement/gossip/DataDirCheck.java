@@ -12,7 +12,10 @@ import org.apache.pekko.actor.Address;
 /**
  * Decides whether a node may <em>open</em> its data directory, that is, run the replicas in it. The
  * {@code PlacementActor} repeats this check while the node runs. The check uses the placement
- * table, which lists the data directories of a cluster and the replicas in each of them.
+ * table, which lists the data directories of a cluster and the replicas in each of them. Here, a
+ * <em>cluster</em> is the set of nodes whose tables have the same id. It is not necessarily the
+ * same as a Pekko Cluster, which a node with a different table can also join. The check also uses
+ * the {@link NodeReport}s, in which the nodes describe themselves to each other.
  *
  * <p>The main danger is a copied directory, such as a cloned disk: two nodes with the same Raft
  * journals could vote twice in one term. If the node has the address that the placement table
@@ -29,9 +32,10 @@ public final class DataDirCheck {
   static final Duration SEARCH_TIME = Duration.ofSeconds(3);
 
   /**
-   * Orders nodes with different placement tables by the number of data directories that they can
-   * reach, and then by the number of directories that their table lists and does not mark as lost
-   * (unreachable for too long). If two clusters meet, the nodes of the larger cluster keep running.
+   * Orders nodes by the size of their clusters. The first criterion is the number of open data
+   * directories that the node can reach. The second is the number of directories that its table
+   * lists and does not mark as lost (unreachable for too long). If the nodes of two clusters find
+   * each other, those of the larger cluster keep running.
    */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())
@@ -54,14 +58,15 @@ public final class DataDirCheck {
   /**
    * Decides whether this node opens its data directory, waits, or must not use the directory.
    *
-   * @param directory the latest reports of this node and of the nodes that it can reach. This node
-   *     must have a data directory
+   * @param directory not a data directory, but a list of nodes: the latest reports of this node and
+   *     of the nodes that it can reach. This node must have a data directory
    * @param searched how long this node has had a placement table, and so has been able to search
    *     for the other nodes
    * @param isConfigured tests whether an address belongs to a seed node or to a member of the Pekko
    *     Cluster
-   * @param oldest the report of the oldest reachable member of this node's Pekko Cluster that may
-   *     have a data directory, or empty if there is no such report
+   * @param oldest the report of the oldest reachable member of this node's Pekko Cluster, or empty
+   *     if there is no such report. If a cluster role is configured for the nodes with a data
+   *     directory, only members with that role count
    */
   public static Decision decide(
       NodeDirectory directory,
@@ -123,12 +128,12 @@ public final class DataDirCheck {
   }
 
   /**
-   * Returns true if the other node has the placement table of a different cluster, and this node's
-   * data directory must therefore be rejected. The other node prevails only if it can reach a
-   * majority of its table's data directories, so that a single disk from another cluster cannot
-   * stop a running cluster. Its cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}).
-   * If the sizes are equal and both nodes are members of one Pekko Cluster, the table of the oldest
-   * member wins. The table id breaks any remaining tie.
+   * Returns true if the other node has a placement table with a different id and prevails over this
+   * node, so that this node's data directory must be rejected. The other node prevails only if it
+   * can reach a majority of its table's data directories, so that a single disk from another
+   * cluster cannot stop a running cluster. Its cluster must also be the larger one (see {@link
+   * #BY_CLUSTER_SIZE}). If the sizes are equal and the two nodes have joined the same Pekko
+   * Cluster, the table of its oldest member wins. The table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

@@ -8,13 +8,17 @@ import java.util.stream.Stream;
 /**
  * Selects one process as the <em>owner</em> of each data directory (the storage of one node). This
  * node exchanges messages for the directory's replicas only with the owner. While the owner is
- * reachable, a process that runs a copy of the directory cannot replace the owner, so the copy's
- * replicas cannot act as the same Raft peers.
+ * reachable, a process that runs a copy of the directory (such as a cloned disk) cannot replace the
+ * owner, so the copy's replicas cannot act as the same Raft peers.
  *
- * <p>A process becomes an owner only after it has reported the directory as open, which means that
- * the directory has passed the {@link DataDirCheck}. The directory's address in the placement table
- * (the replicated list of the data directories and their replicas) is not sufficient, because
- * another node may have taken over that address. Not thread-safe.
+ * <p>Each node describes itself to the other nodes in a {@link NodeReport}. A process becomes an
+ * owner only after its report shows the directory as <em>open</em>. This means that the process may
+ * run the directory's replicas, because its {@link DataDirCheck} has not identified the directory
+ * as a copy or as part of another cluster.
+ *
+ * <p>The placement table (the replicated list of the data directories and their replicas) records
+ * an address for each directory. That address does not identify the owner, because another node may
+ * have taken over the address. This class is not thread-safe.
  */
 public final class DataDirOwners {
   private final Map<String, NodeReport> owners = new TreeMap<>();

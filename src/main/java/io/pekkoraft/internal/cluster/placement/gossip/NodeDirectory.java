@@ -61,9 +61,9 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
    * with a higher rank (see {@link NodeReport.TableSummary#outranks}).
    *
    * <p>Such a member will not switch to this node's table, because a node never replaces its first
-   * table with a first table of a lower rank. If the member used this node's table earlier, the
-   * bootstrap was already blocked then, because a node switches between first tables only when this
-   * method returns true.
+   * table with a first table of a lower rank. Nor can the group have bootstrapped earlier, while
+   * the member still had this node's table. A node switches between first tables only when this
+   * method returns true, so the table was already blocked when the member left it.
    */
   public boolean isFoundingBlocked(PlacementTable table) {
     return table.dataDirsOf(PlacementTable.GROUP).stream()
@@ -92,9 +92,10 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
 
   /**
    * Returns the number of the data directory that holds the leader of each event group and machine
-   * group, by group name. The placement group and groups without a known leader are omitted. An
-   * event group is a Raft group that stores a share of the event store's entities, and a machine
-   * group is a Raft group that runs a state machine of the application.
+   * group, by group name. The placement table refers to each data directory by such a number, in
+   * addition to the directory's id. The placement group and groups without a known leader are
+   * omitted. An event group is a Raft group that stores a share of the event store's entities, and
+   * a machine group is a Raft group that runs a state machine of the application.
    */
   public SortedMap<String, Integer> leaders(PlacementTable table) {
     var leaders = new TreeMap<String, Integer>();

@@ -24,10 +24,11 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Exchanges {@link NodeReport}s and the placement table with the other nodes. The placement table
- * records which nodes hold the replicas of each Raft group. The exchange uses the library's own
- * transport, so a starting node can find the other nodes and obtain the current table before Pekko
- * Cluster or any Raft group is available.
+ * Exchanges {@link NodeReport}s and the placement table with the other nodes. In its report, a node
+ * describes itself, for example its data directory and the groups that it leads. Only a node with a
+ * data directory can hold replicas. The placement table records which nodes hold the replicas of
+ * each Raft group. The exchange uses the library's own transport, so a starting node can find the
+ * other nodes and obtain the current table before Pekko Cluster or any Raft group is available.
  *
  * <p>A request and its response each carry the sender's report, and also the sender's placement
  * table if the receiver needs it. This node sends a request to another node when its own report has
@@ -161,10 +162,10 @@ public final class NodeGossip {
   }
 
   /**
-   * Records the sender's report and, if the message is a request, responds to it. A sender that is
-   * not in {@code contacts} and does not share this node's placement table is a <em>stranger</em>.
-   * The report and the table of a stranger are not accepted, and the stranger receives only this
-   * node's report.
+   * Records the sender's report and, if the message is a request, responds to it. A sender is a
+   * <em>stranger</em> if it is not in {@code contacts} and has no placement table with the same id
+   * as this node's table. (All versions of a cluster's table have the same id.) The report and the
+   * table of a stranger are not accepted, and the stranger receives only this node's report.
    *
    * @param contacts the addresses that this node already knows, such as those of the seed nodes and
    *     of the members of its Pekko Cluster

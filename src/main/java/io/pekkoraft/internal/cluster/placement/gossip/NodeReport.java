@@ -18,8 +18,8 @@ import org.apache.pekko.actor.Address;
  *
  * @param uid the uid by which the library's transport identifies the node's process
  * @param formats the format versions that the node supports
- * @param dataDir the node's data directory, or empty if the node has no directory or must not use
- *     it
+ * @param dataDir the node's data directory. Empty if the node has no directory or must not use it,
+ *     for example because the directory belongs to another cluster
  * @param open true if the data directory has passed the {@link DataDirCheck}, so that its replicas
  *     may run
  * @param table the id and version of the node's copy of the placement table, which records the

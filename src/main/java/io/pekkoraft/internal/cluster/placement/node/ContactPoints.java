@@ -26,10 +26,11 @@ final class ContactPoints {
    *   <li>the addresses that the placement table (the replicated list of the data directories and
    *       their replicas) records for unreachable data directories, and for this node's own
    *       directory,
-   *   <li>the addresses of the members of the Pekko Cluster that may have a data directory,
+   *   <li>the addresses of the members of the Pekko Cluster that have the role {@code
+   *       pekko-raft.placement.role}, or of all members if no such role is configured,
    *   <li>the addresses of the nodes that have sent a report, and
    *   <li>the addresses of the data directories that are listed as reachable in the report of this
-   *       node, or of a reachable node with the same table.
+   *       node, or of a reachable node that has any version of the same placement table.
    * </ul>
    *
    * @param known the last reports of the other nodes

@@ -29,8 +29,8 @@ import org.apache.pekko.actor.Address;
  * thread can read it without sending a message. For example, the transport uses this object as the
  * {@link PeerLocator} that finds the node of a peer.
  *
- * <p>Only the actor updates this object, except for the {@link #machines}, which the application's
- * threads also change.
+ * <p>Only the actor updates this object, with one exception: the application's threads register
+ * their state machines in {@link #machines}.
  */
 public final class KnownPlacement implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
@@ -91,10 +91,12 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the address of the given node and, if that node shares this node's table, the addresses
-   * of the data directories that it can reach. The transport pings all these addresses. A directory
-   * that only the given node can reach is included, because the transport can relay messages
-   * through a third node, and uses the pings to find such a node.
+   * Returns the address of {@code node}. If {@code node} has the same placement table as this node,
+   * the result also has the addresses of the nodes whose data directories {@code node} can reach.
+   *
+   * <p>The transport pings all these addresses, even those that this node cannot reach directly. It
+   * can relay messages through a third node, and uses the pings to find a node that can act as the
+   * relay.
    */
   private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
     var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
@@ -170,11 +172,15 @@ public final class KnownPlacement implements PeerLocator {
    * <ul>
    *   <li>If this node has started with a saved placement table, it has confirmed that its Pekko
    *       Cluster uses the same table.
-   *   <li>The table records this node or its data directory. A node that later forms a new Pekko
-   *       Cluster in place of this one first waits until the recorded nodes must have stopped, and
-   *       would overlook a node that is not recorded. This condition does not apply with the
-   *       downing provider of another library.
+   *   <li>The table records this node or its data directory.
    * </ul>
+   *
+   * The second condition prevents an entity from running in two clusters. If all members of the
+   * Pekko Cluster become unreachable, the library forms a new cluster. Each old member stops when
+   * it can no longer renew its lease, and the library first waits for those leases to expire. It
+   * can wait only for the nodes that the table records. If the application uses the downing
+   * provider of another library, this library does not replace clusters, so the second condition
+   * does not apply.
    */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;
@@ -271,10 +277,10 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns true for a machine group (a group that runs a state machine of the application) that is
-   * still being bootstrapped, or whose state machine is initialized on too few nodes for a quorum.
-   * Such a group must not keep this node from being ready. Otherwise a rolling update that adds or
-   * removes the state machine would never finish, because it updates the next node only when this
-   * node is ready.
+   * still being bootstrapped, or whose state machine the application has registered on too few
+   * nodes for a quorum. Such a group must not keep this node from being ready. Otherwise a rolling
+   * update that adds or removes the state machine would never finish, because it updates the next
+   * node only when this node is ready.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

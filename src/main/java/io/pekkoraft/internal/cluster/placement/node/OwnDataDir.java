@@ -102,9 +102,10 @@ public final class OwnDataDir {
   }
 
   /**
-   * Returns true if the directory had not received its replicas yet (see {@link
-   * PlacementRules#isFilled}) when the node started, for example because the disk is new. This
-   * method may be called on any thread.
+   * Returns true if the directory was still waiting for its replicas when the node started, for
+   * example because the disk is new. That is the case if the saved table is missing or shows no
+   * voting peer in this directory. It is also the case if the table still shows a voting peer in a
+   * lost directory of the same node. This method may be called on any thread.
    */
   public boolean isNew() {
     return isNew;
@@ -115,10 +116,12 @@ public final class OwnDataDir {
   }
 
   /**
-   * Saves a placement table (see {@link SavedPlacement#save}). A table with a different id can only
-   * replace the first table of a new cluster, before that table has been committed. This happens if
-   * two nodes have each created a first table. All peers are then stopped, because they were
-   * started with the founding members of the replaced table.
+   * Saves a placement table (see {@link SavedPlacement#save}).
+   *
+   * <p>All versions of a table normally have the same id. The id changes only if two nodes of a new
+   * cluster have each created a first table, and the other table replaces this node's uncommitted
+   * table. This method then stops all peers, because they were started with the group members that
+   * the replaced table listed.
    */
   void save(PlacementTable table) {
     var replacesFirstTable = savedTable().filter(old -> !old.id().equals(table.id())).isPresent();
@@ -250,8 +253,8 @@ public final class OwnDataDir {
       if (result.isDeleted()) {
         saved.recordDeleted(result.peer());
       }
-      // If this write fails, the peer stays in the saved list of removed peers, and the deletion is
-      // retried.
+      // If this write fails, the peer stays in the saved list of peers to delete, and the deletion
+      // is retried.
     } catch (UncheckedIOException e) {
       deletionFailures.put(result.peer(), e);
     }

@@ -98,14 +98,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
   /**
-   * How long a node keeps contacting the seed nodes after {@link #firstTableAtNanos}, even if it
-   * can already reach all data directories in the table.
+   * How long a node keeps sending gossip to the seed nodes after it first had a table, even if it
+   * can already reach all data directories in that table.
    */
   private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
 
   /**
-   * The minimum time for which a node without a data directory keeps a newly received table that no
-   * storing node (a node with a data directory) has reported yet. See {@link #isTableAbandoned}.
+   * How long a node without a data directory waits for a storing node (a node with a data
+   * directory) to report the table that this node has just adopted. After this time, the node may
+   * discard the table; see {@link #isTableAbandoned}.
    */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
@@ -515,14 +516,19 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * Allows this node to send requests to the groups once two conditions hold:
    *
    * <ul>
-   *   <li>If the table was loaded from disk, the {@linkplain #oldestStoringMember oldest storing
-   *       member} of the node's Pekko Cluster must report a table with the same id.
-   *   <li>The table must record this node or its data directory. A node that later forms a new
-   *       Pekko Cluster in place of this one first waits until the recorded nodes must have
-   *       stopped. It would overlook a node that is not recorded, so an entity could run in both
-   *       clusters. This condition does not apply with the downing provider of another library (see
-   *       {@link ClusterJoiner#isKnownToFounders}).
+   *   <li>If the table was loaded from disk, it may belong to another cluster. The {@linkplain
+   *       #oldestStoringMember oldest storing member} of the node's Pekko Cluster must therefore
+   *       report a table with the same id.
+   *   <li>The table must record this node as a cluster member, or record its data directory.
    * </ul>
+   *
+   * The second condition prevents an entity from running in two Pekko Clusters. If all members
+   * become unreachable, the placement group lets another node form a new cluster. Each old member
+   * stops when it can no longer renew its lease with the placement group, so the other node first
+   * waits for those leases to expire. But it waits only for the nodes that the table records. If
+   * the application uses the downing provider of another library, the placement group does not form
+   * clusters, and the second condition does not apply (see {@link
+   * ClusterJoiner#isKnownToFounders}).
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
@@ -584,14 +590,17 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * These <em>machine groups</em> are the Raft groups that run the application's own state
    * machines.
    *
-   * <p>When this node learns that such a group has been deleted, it must know whether the deletion
-   * came after the application's call of {@code ClusterRaft.init}. If this check has found the
-   * group, the deletion came later, and the node unregisters the state machine. Otherwise the
-   * deletion may have come first. A call of {@code init} after a deletion means that the
-   * application wants a new group, so the state machine then stays registered (see {@link
-   * InitializedMachines#onGroupDeleted}).
+   * <p>The answer matters when this node later learns that such a group has been deleted (see
+   * {@link InitializedMachines#onGroupDeleted}):
    *
-   * <p>The check needs a read through Raft. This node's table and the tables from gossip are not
+   * <ul>
+   *   <li>If this check has found the group, the deletion came after the application's call of
+   *       {@code ClusterRaft.init}. The node then unregisters the state machine.
+   *   <li>Otherwise, the deletion may have come before that call, which would mean that the
+   *       application wants a new group. The state machine then stays registered.
+   * </ul>
+   *
+   * The check needs a read through Raft. This node's table and the tables from gossip are not
    * sufficient, because even the node of a new leader of the placement group may have an outdated
    * copy.
    */

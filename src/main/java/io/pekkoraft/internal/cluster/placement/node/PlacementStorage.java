@@ -20,8 +20,9 @@ public interface PlacementStorage {
    *
    * @param table the last placement table that the node has adopted
    * @param removed the peers that no longer belong in this data directory, but whose data may still
-   *     exist. Each entry consists of the group name and the number under which the placement table
-   *     listed this directory, such as {@code events-0/3}
+   *     exist. Each entry consists of the group name and the directory's number, such as {@code
+   *     events-0/3}. The placement table assigns a number to each directory that is added to it, so
+   *     a directory that is removed and added again has a new number
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     public Saved {

@@ -12,9 +12,9 @@ package io.pekkoraft.internal.cluster.placement.node;
  */
 final class ReconcilePace<I> {
   /**
-   * The number of ticks without a change after which the actor starts to skip ticks. This is 10
-   * seconds, so skipped ticks do not delay a shorter timeout that starts with a change of the
-   * inputs.
+   * The number of ticks without a change after which the actor starts to skip ticks, which amounts
+   * to 10 seconds. A change of the inputs may start a timeout. If that timeout is shorter than 10
+   * seconds, it expires before any tick is skipped, so the actor notices it on time.
    */
   private static final int TICKS_UNTIL_STEADY = 40;
 

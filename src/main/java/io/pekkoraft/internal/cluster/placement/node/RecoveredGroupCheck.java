@@ -39,9 +39,11 @@ import org.slf4j.LoggerFactory;
  * group has a leader (see {@link #mayEraseWithoutLeader} for the exceptions).
  *
  * <p>The group id in a replica's Raft journal shows whether the replica already belongs to the new
- * group, so a rebuild or deletion that a crash has interrupted is simply repeated. The same
- * mechanism also bootstraps a new machine group (a group that runs a state machine of the
- * application) on its first node.
+ * group, so a rebuild or deletion that a crash has interrupted is simply repeated.
+ *
+ * <p>A newly created machine group (a group that runs a state machine of the application) also has
+ * a {@code RecoveryGeneration} and a founding member. This class bootstraps such a group on the
+ * node of that member.
  */
 final class RecoveredGroupCheck {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);
@@ -138,17 +140,20 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Returns true if the target of a replica move (the new peer to which a replica is being moved)
-   * may erase a Raft journal that does not belong to the current group, and then start, although
-   * that group has no leader. If the group has lost its quorum again, the next recovery needs the
-   * Raft status of this peer, which the peer reports only while it runs. Waiting for a leader would
-   * then block that recovery forever.
+   * Returns true if the target of a replica move may erase its Raft journal and then start,
+   * although the current group has no leader. The target is the peer to which a replica is being
+   * moved. Its journal does not belong to the current group, and may, for example, be left over
+   * from before the recovery.
    *
-   * <p>Erasing is safe in two cases. A peer that has never joined a group has no data, even if an
-   * earlier start has stored its {@link PeerIdentity}. An outdated replica is no longer needed once
-   * the current group has completed a move that adds a replica, because the founding member's data
-   * has then been copied to another node. The table records this by setting {@link
-   * RecoveryGeneration#founder} to 0.
+   * <p>Waiting for a leader could take forever. If the group has lost its quorum again, the next
+   * recovery needs the Raft status of this peer, and the peer reports its status only while it
+   * runs.
+   *
+   * <p>Erasing is safe in two cases. First, a peer that has never joined a group has no data, even
+   * if an earlier start has stored its {@link PeerIdentity}. Second, an outdated replica is no
+   * longer needed once the current group has completed a move that adds a replica, because the
+   * founding member's data has then been copied to another node. The placement table records the
+   * second case by setting {@link RecoveryGeneration#founder} to 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {

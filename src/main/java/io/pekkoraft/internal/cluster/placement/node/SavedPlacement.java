@@ -92,10 +92,11 @@ final class SavedPlacement {
    */
   void save(PlacementTable next) {
     var removed = removedNames();
-    // The table id changes only if two nodes of a new cluster have each created a first table, and
-    // one of these uncommitted tables replaces the other. Do not list the peers of the replaced
-    // table as removed: OwnDataDir deletes a removed peer only after its group has confirmed the
-    // removal, and the groups of that table never formed.
+    // A node saves the first table of a new cluster before that table is committed. If two nodes
+    // have each created a first table, one table replaces the other, and only then does the table
+    // id change. Do not list the peers of the replaced table as removed: OwnDataDir deletes a
+    // removed peer only after its group has confirmed the removal, and the groups of that table
+    // never formed.
     table()
         .filter(before -> before.id().equals(next.id()))
         .ifPresent(before -> removed.addAll(peersIn(before)));

@@ -46,7 +46,8 @@ public final class LeaderPlanner {
 
   /**
    * The groups for which no leadership transfer is planned. These are the groups with a replica
-   * move in progress and, while the machine groups are being balanced, all other groups.
+   * move in progress. Before {@link #next} balances the machine groups, it also adds the groups
+   * that are not machine groups.
    */
   private final Set<String> excludedGroups;
 
@@ -124,8 +125,8 @@ public final class LeaderPlanner {
    *     even if it is longer
    * @param refused earlier transfers that have failed, or whose targets did not pass {@link
    *     #canTakeOver}. The planner chooses other groups or targets instead. While this set is not
-   *     empty, the planner plans no chain of more than one transfer. If one transfer of each chain
-   *     kept failing, the other transfers would only move leaders back and forth
+   *     empty, the planner plans no chain of more than one transfer. Otherwise, one transfer of a
+   *     chain could keep failing, and the rest of the chain would only move leaders back and forth
    */
   public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);

@@ -32,6 +32,7 @@ import java.util.TreeSet;
  * <p>The group serves requests only after it has acquired all its replicas. Until then it is
  * <em>forming</em> and has no data, so it is simply bootstrapped again if one of its nodes fails.
  *
+ * @param table the placement table, which identifies each node's data directory by a number
  * @param present the numbers of the data directories whose nodes are reachable and reporting
  * @param leaders the number of the data directory that leads each group. Groups without a leader
  *     are omitted

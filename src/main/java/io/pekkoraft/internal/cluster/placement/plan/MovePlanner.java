@@ -40,8 +40,9 @@ import java.util.function.Predicate;
  * placement group (the Raft group that stores the placement table) <em>follows</em> that group to
  * the same directories. With the library's downing provider, nodes need the placement group's
  * quorum to renew their permission to stay in the Pekko Cluster. If the two groups were on
- * different nodes, the cluster would therefore depend on two different quorums, and the nodes that
- * hold its data could lose their cluster membership because other nodes have failed.
+ * different nodes, the cluster would therefore depend on two different quorums. The nodes of the
+ * event group could then lose their cluster membership because the nodes of the placement group
+ * have failed.
  */
 final class MovePlanner {
   /**
@@ -169,7 +170,8 @@ final class MovePlanner {
    *
    * <p>A replica on a lost data directory is moved even if its group has no leader, because a new
    * group that has lost a founding member cannot finish bootstrapping until a move replaces that
-   * member. Until the group has a leader, such a move does not count toward {@code movesPerNode}.
+   * member. Until the group has a leader, such a move does not count toward {@code movesPerNode},
+   * so that it cannot block the moves of other groups forever.
    *
    * @param leaders the number of the directory that leads each group. Groups without a leader are
    *     omitted
@@ -398,8 +400,9 @@ final class MovePlanner {
 
   /**
    * Plans the next move of a replica off the given data directory, or returns empty if no replica
-   * can move now. Followers are moved before leaders, so that when several directories are
-   * draining, a leader rarely has to transfer its leadership to a replica that must also move.
+   * can move now. Replicas that do not lead their groups are moved first. When several directories
+   * are draining, a leader then rarely has to transfer its leadership to a replica that must also
+   * move.
    */
   private Optional<Move> firstMoveAway(DataDirLoad from) {
     return from.groups.stream()

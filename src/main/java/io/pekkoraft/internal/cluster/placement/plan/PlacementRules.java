@@ -45,8 +45,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *     reachable and reporting
    * @param away how long each directory that is not present has been away, by directory number
    * @param departed the numbers of the directories that can be removed from the table once they are
-   *     drained. These are the directories that are lost or whose nodes have left the cluster, and
-   *     the drained directories whose nodes have restarted
+   *     drained. These are the directories that are lost or whose nodes have left the cluster. A
+   *     drained directory is also listed if its node has restarted, so that the directory is
+   *     removed and then added again as a new one, which can receive replicas
    * @param leaders the number of the directory that leads each group. Groups without a leader are
    *     omitted
    * @param machines the state machines that the application has initialized on the nodes of the
@@ -177,7 +178,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * Returns a table with an additional machine group (a group that runs a state machine of the
    * application) that is being restored from a backup. Unlike a new machine group, which starts
    * with one member, a restored group is bootstrapped on all its replicas at once and is
-   * immediately marked as serving.
+   * immediately marked as serving, which means that it may receive requests.
    */
   public static PlacementTable withRestoredMachine(PlacementTable table, String name) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();
@@ -354,15 +355,16 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if the node of an absent data directory has returned with a different, empty
-   * directory, for example after its disk was replaced. A node is recognized by its name. A
-   * directory that has replicas does not count as a replacement, because the default name of a node
-   * is its address, and another existing node may have restarted at that address.
+   * Returns true if the node of the data directory {@code absent}, which is away, has returned with
+   * a different, empty directory, for example after its disk was replaced. A node is recognized by
+   * its name. A directory that has replicas does not count as a replacement, because the default
+   * name of a node is its address, and another existing node may have restarted at that address.
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // Require an away time above zero. ClusterObserver keeps that time at zero while another node
-    // can still reach the directory, and in that case the directory has not been replaced.
+    // Require an away time above zero. ClusterObserver keeps that time at zero if the driver's node
+    // cannot reach the directory, but some other node can. In that case only a connection has
+    // failed, and the directory has not been replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)
@@ -405,8 +407,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *
    * <p>The second condition covers nodes that joined only briefly, such as batch jobs, and left a
    * directory without replicas in the table. Without this condition, three such directories next to
-   * three running nodes would look like a permanent outage. No directory is marked as lost without
-   * a majority, so no failed node would ever be replaced.
+   * three running nodes would look like a permanent outage. No failed node would then ever be
+   * replaced, because directories are marked as lost only while a majority is present.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

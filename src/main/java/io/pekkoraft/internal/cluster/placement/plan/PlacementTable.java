@@ -58,8 +58,9 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param evictions the latest {@link Eviction#MAX_KEPT} decisions to remove a node from the Pekko
  *     Cluster, oldest first
  * @param members the members of the Pekko Cluster or, before that cluster exists, the node that may
- *     bootstrap it. The members of any second Pekko Cluster are evicted. Members are recorded only
- *     if the library's downing provider is used
+ *     bootstrap it. If nodes that share this table have formed two separate clusters, the list
+ *     identifies the cluster that stays, and the nodes of the other cluster are evicted. Members
+ *     are recorded only if the library's downing provider is used
  * @param replacedMembers the members of the previous Pekko Cluster. The node in {@code members}
  *     waits for their member leases (their time-limited rights to stay in that cluster) to expire
  *     before it bootstraps a new cluster. The list is empty once the new cluster exists
@@ -633,9 +634,10 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     if (!move.hasTarget()) {
-      // A move that adds a replica proves that a recovered group is running, which the call of
-      // founded below records. A move without a target does not prove that, because it may just
-      // remove a placeholder (see isPlaceholder).
+      // After a loss-of-quorum recovery, the table names the directory that bootstraps the group
+      // again. A move with a target proves that the group is running, so recoveries.founded below
+      // clears that entry to prevent a second bootstrap. A move without a target is no such proof,
+      // because it may just remove a placeholder (see isPlaceholder).
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());
@@ -661,10 +663,10 @@ public record PlacementTable(
   }
 
   /**
-   * Returns a table with the proposed eviction added, but only if the eviction has the next
-   * sequence number. Otherwise another eviction was committed after this eviction was decided, and
-   * the outdated proposal is ignored. This prevents two nodes that cannot reach each other from
-   * evicting each other.
+   * Returns a table with the proposed eviction added, but only if the proposal has the next
+   * sequence number. Any other number means that the proposer did not know of the latest eviction,
+   * so the proposal is ignored. This prevents two nodes that cannot reach each other from evicting
+   * each other.
    */
   public PlacementTable withEvictionIfNext(Eviction eviction) {
     return eviction.number() == evictionCount() + 1

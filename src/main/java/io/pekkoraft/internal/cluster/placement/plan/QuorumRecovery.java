@@ -34,10 +34,10 @@ import java.util.stream.Collectors;
  * @param lost the numbers of the data directories that the operator has declared permanently lost
  * @param statuses the statuses of the peers that responded, by group
  * @param outdated the statuses of the replicas that an earlier recovery did not choose, and that
- *     are stopped but not yet deleted, by group. They are listed only for a group that has lost the
- *     founding member of that recovery before a second replica was added, because they may then be
- *     the last copies of the data. These statuses contain only the last log position and whether
- *     the replica has lost data
+ *     are stopped but not yet deleted, by group. They are listed only if the founding member of
+ *     that earlier recovery was lost before the group had a second replica. The outdated replicas
+ *     may then be the last copies of the data. These statuses contain only the last log position
+ *     and whether the replica has lost data
  */
 public record QuorumRecovery(
     PlacementTable table,
@@ -67,9 +67,9 @@ public record QuorumRecovery(
   /**
    * Returns a decision for each group that can no longer elect a leader, with two exceptions for
    * machine groups (groups that run a state machine of the application). A machine group that is
-   * still {@linkplain PlacementTable#isForming forming} has no data, and is always left out. A
-   * machine group with an unresponsive replica is left out if other groups can be recovered first.
-   * The operator must then run another recovery for that group.
+   * still {@linkplain PlacementTable#isForming forming} (being bootstrapped) has no data, and is
+   * always left out. A machine group with an unresponsive replica is left out if other groups can
+   * be recovered first. The operator must then run another recovery for that group.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
    *     respond, or if no data directory is left
@@ -216,7 +216,7 @@ public record QuorumRecovery(
    * Returns the placement table after the recovery, with an unchanged version. The lost data
    * directories are marked as abandoned, so that they are never used again.
    *
-   * <p>Each recovered group keeps its number of entries in the table. One entry is its founding
+   * <p>Each recovered group keeps its number of members in the table. One of them is its founding
    * member. The others are {@linkplain PlacementTable#isPlaceholder placeholders}, which are
    * abandoned directories that ordinary moves then replace. A machine group with no surviving
    * replica is bootstrapped from scratch instead.

@@ -29,9 +29,10 @@ public record RecoveryHistory(
    * name.
    *
    * @param groupId the id of the new group. Replicas with any other group id are outdated
-   * @param founder the number of the data directory that bootstraps the new group from its replica.
-   *     It is set to 0 once the bootstrap is known to have succeeded, normally when a further
-   *     replica has been added to the group, so that the group is never bootstrapped twice
+   * @param founder the data directory that bootstraps the new group from its replica, given by the
+   *     number that the placement table has assigned to the directory. It is set to 0 once the
+   *     bootstrap is known to have succeeded, normally when a further replica has been added to the
+   *     group, so that the group is never bootstrapped twice
    */
   public record RecoveryGeneration(long groupId, int founder) {}
 

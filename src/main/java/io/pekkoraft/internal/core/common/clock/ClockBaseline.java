@@ -154,8 +154,10 @@ public final class ClockBaseline {
         new State(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
     /**
-     * Returns this state with {@code by} added to all origins. This converts the origins from one
-     * reference clock to another, given the difference between the two clocks.
+     * Returns this state with {@code by} added to all origins. An origin is relative to one node's
+     * monotonic clock, which means nothing to other nodes. The sender of a state therefore makes
+     * the origins relative to its wall clock, and the receiver makes them relative to its own
+     * monotonic clock.
      */
     State shifted(long by) {
       return new State(
@@ -234,10 +236,10 @@ public final class ClockBaseline {
    *
    * <ol>
    *   <li>the previous baseline;
-   *   <li>the baseline of another node, if it is at least as old as this node's baseline or as the
-   *       settling time, or if it has the same {@link Baseline#observedSince} as this node's
-   *       baseline. The last case occurs after this node's machine was suspended, because that
-   *       pauses the monotonic clock and so changes the origin on this node only;
+   *   <li>the baseline of another node, if it is at least as old as this node's baseline, has
+   *       lasted for the settling time, or has the same {@link Baseline#observedSince} as this
+   *       node's baseline. The last case occurs after this node's machine was suspended, because
+   *       that pauses the monotonic clock and so changes the origin on this node only;
    *   <li>the candidate, once its settling time has passed.
    * </ol>
    */

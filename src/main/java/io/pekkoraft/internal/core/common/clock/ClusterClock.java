@@ -77,8 +77,9 @@ public final class ClusterClock implements Extension {
 
   /**
    * How long the cluster time must run without a further jump before a jump is accepted and the
-   * time is trusted again. A jump back to the previous baseline, or to a baseline that other nodes
-   * have long used, is accepted immediately (see {@link ClockBaseline}).
+   * time is trusted again. A jump is accepted immediately if the clocks return to the previous
+   * baseline time, or if they match a baseline time that other nodes have long used (see {@link
+   * ClockBaseline}).
    */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
@@ -354,7 +355,9 @@ public final class ClusterClock implements Extension {
 
   /**
    * Returns the time at which any node first observed the current baseline, as a baseline time in
-   * milliseconds since 1970. Returns the current time if there is no baseline yet.
+   * milliseconds since 1970. Returns the current time if there is no baseline yet. Unlike {@link
+   * Moment#baselineStart}, this time does not move forward when the clocks return to this baseline
+   * after an accepted jump.
    *
    * <p>Monotonic clocks have measured the whole period since the returned time, so that period has
    * really elapsed and is not the effect of a clock jump. The nodes pass the value on to each
@@ -492,8 +495,9 @@ public final class ClusterClock implements Extension {
 
   /**
    * Returns the most likely origin of the true time, for use while the node has no baseline. This
-   * is the origin of the node's own wall clock if a majority may agree with it, and otherwise the
-   * median of the sources. Imprecise samples are also used.
+   * is the origin of the node's own wall clock if a majority of the sources agrees with it,
+   * assuming the most favorable measurement errors. Otherwise it is the median of the sources.
+   * Imprecise samples are also used.
    */
   private long guessOrigin(Sample own) {
     var all = List.copyOf(samples.values());

@@ -244,8 +244,8 @@ final class DigestGenerator extends GeneratorBase {
 
   /**
    * Adds a floating-point number to the digest. A whole number such as 1.0 has the same digest as
-   * the integer 1, because a number without a declared type may change its Java type when it is
-   * serialized and deserialized.
+   * the integer 1, because a number in a field of type {@code Object} or {@code Number} may change
+   * its Java type when it is serialized and deserialized.
    */
   @Override
   public void writeNumber(double number) throws IOException {

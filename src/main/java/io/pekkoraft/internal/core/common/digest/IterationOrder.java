@@ -25,8 +25,9 @@ import java.util.regex.Pattern;
 final class IterationOrder {
   /**
    * Matches the names of further classes whose iteration order is unspecified, besides those with
-   * "Hash" or "Priority" in their names. The wrappers from {@code java.util.Collections} also
-   * match, so they count as ordered only if their spliterator reports an order.
+   * "Hash" or "Priority" in their names. A matching collection still counts as ordered if it
+   * declares an order, for example through its spliterator. The wrappers from {@code
+   * java.util.Collections} match, so their spliterator decides.
    */
   private static final Pattern UNSPECIFIED =
       Pattern.compile(
@@ -72,9 +73,10 @@ final class IterationOrder {
 
   /**
    * Returns true if the container is a linked or sorted set or map. Version 0.3.0 of this library
-   * checked the order of no other sets and maps. {@link ReadBackComparison#differenceOfState} keeps
-   * that limitation for a state that uses the application's own binding to a Jackson serializer
-   * instead of {@code CborSerializable}.
+   * checked the order of no other sets and maps. So that an upgrade does not break a working
+   * application, {@link ReadBackComparison#differenceOfState} keeps that limitation if the
+   * application has configured a Jackson serializer for its state, instead of using this library's
+   * CBOR serializer.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

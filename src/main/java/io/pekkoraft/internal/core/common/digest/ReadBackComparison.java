@@ -98,15 +98,16 @@ public final class ReadBackComparison {
   private final boolean isOfMarker;
 
   /**
-   * The purpose of a comparison, which determines how strict it is. {@code REPORT} is the
-   * strictest, {@code STATE} is for the state of a state machine, and {@code ROW} is for a row of a
-   * view.
+   * The purpose of a comparison, which determines how strict it is. {@code REPORT} reports every
+   * difference that this class can detect, and is used by {@link #difference(Serializer, Object,
+   * Object)}. {@code STATE} decides whether the state of a state machine is rejected, and {@code
+   * ROW} does the same for a row of a view. {@link #differenceOfState} and {@link #differenceOfRow}
+   * describe which differences these two tolerate.
    *
    * <p>Version 0.3.0 of this library checked fewer properties of collections. If a state or a row
    * uses the application's own binding to a Jackson serializer instead of {@code CborSerializable},
    * {@code STATE} and {@code ROW} omit the newer checks, so that an upgrade does not break a
-   * working application. {@link #differenceOfState} and {@link #differenceOfRow} describe what is
-   * compared.
+   * working application.
    */
   private enum Purpose {
     REPORT,
@@ -295,11 +296,12 @@ public final class ReadBackComparison {
    * current elements happen to be in the right order. Without this check, the result of the
    * comparison would depend on the hash codes of the elements.
    *
-   * <p>A JDK collection with fewer than two elements always passes. The state of a state machine is
-   * immutable, so a command handler copies such a collection into a class of its own choice before
-   * it adds an element. In contrast, a handler adds directly to an immutable collection such as a
-   * Scala collection, so the class of the copy determines the position of all later elements. Such
-   * a copy must therefore be ordered whatever its size, and sorted if the original is sorted.
+   * <p>A JDK collection with fewer than two elements always passes. A command handler must not
+   * modify the state, so it copies a JDK collection into a class of its own choice before it adds
+   * an element. In contrast, adding to a persistent collection, such as a Scala {@code Set},
+   * returns a new collection of the same kind. The class of the deserialized copy then determines
+   * the position of all later elements. Such a copy must therefore be ordered whatever its size,
+   * and sorted if the original is sorted.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {

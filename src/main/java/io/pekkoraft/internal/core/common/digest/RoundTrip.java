@@ -70,12 +70,13 @@ public final class RoundTrip {
   }
 
   /**
-   * Like {@link #requireSame}, but for the state of a state machine. If the state uses the
-   * application's own binding to a Jackson serializer instead of {@code CborSerializable}, some
-   * differences in collections are tolerated, because version 0.3.0 of this library did not check
-   * for them and an upgrade must not break a working application (see {@link
-   * ReadBackComparison#differenceOfState}). Such a difference is logged as a warning instead of
-   * causing an exception, once for each state class.
+   * Like {@link #requireSame}, but for the state of a state machine.
+   *
+   * <p>The check is less strict if the application has bound the state's class to a Jackson
+   * serializer itself, instead of implementing {@code CborSerializable}. Some differences in
+   * collections (see {@link ReadBackComparison#differenceOfState}) then cause no exception, and are
+   * logged as a warning once for each state class. Version 0.3.0 of this library did not check for
+   * these differences, and an upgrade must not break a working application.
    */
   public static void requireSameState(Serializer serializer, Object written, @Nullable Object read)
       throws RoundTripException {

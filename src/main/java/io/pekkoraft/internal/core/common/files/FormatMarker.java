@@ -26,9 +26,9 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   public static final String FILE = "format";
 
   /**
-   * A glob for the entries that show that a directory contains data: the files of the write-ahead
-   * log, of the event store (the replicated journal) and of the placement layer, which decides
-   * which nodes hold the replicas of each Raft group.
+   * A glob for the names of the files and subdirectories that show that a directory contains data:
+   * the files of the write-ahead log, of the event store (the replicated journal) and of the
+   * placement layer, which decides which nodes hold the replicas of each Raft group.
    */
   private static final String DATA = "{journal.manifest,*.segment,state,placement}";
 

@@ -78,9 +78,9 @@ public final class DeclaredType {
 
   /**
    * Returns true if the declared type provides type arguments for {@code content}, which the
-   * runtime class of {@code content} does not reveal. Inside any {@code Optional} or {@code
-   * Option}, the declared type must be generic, and must be either the class of {@code content} or
-   * a sealed type.
+   * runtime class of {@code content} does not reveal. The method first removes any {@code Optional}
+   * or {@code Option} wrappers from the declared type. It returns true if the remaining type is
+   * generic, and is either the class of {@code content} or a sealed type.
    *
    * @param content a value that has been unwrapped with {@link #contentOf}
    */

@@ -138,12 +138,12 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * Replaces a sealed type with {@code Object} where a property has its own deserializer,
-     * serializer or converter (see {@link #hasOwnFormat}), so that Jackson does not expect a
-     * subtype name in the data. This is needed because, for a constructor parameter, Jackson
-     * ignores that {@link #findPropertyTypeResolver} has disabled subtype names. A sealed element
-     * type is replaced likewise if the property has its own deserializer or converter for the
-     * elements.
+     * Replaces a sealed type with {@code Object} where a constructor parameter has its own
+     * deserializer, serializer or converter (see {@link #hasOwnFormat}), so that Jackson does not
+     * expect a subtype name in the data. {@link #findPropertyTypeResolver} already disables subtype
+     * names for such a property, but that has no effect on a constructor parameter. A sealed
+     * element type is replaced likewise if the property has its own deserializer or converter for
+     * the elements.
      */
     @Override
     public JavaType refineDeserializationType(

@@ -70,8 +70,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * Returns the election timeout to use after a running peer has sent no message for the duration
-   * {@code silence}. {@code min} is extended to twice that duration if it is shorter, but at most
-   * by the factor {@code maxExtensionFactor}. {@code max} is extended in the same proportion.
+   * {@code silence}. If {@code min} is less than twice {@code silence}, it is extended to that
+   * value, but at most by the factor {@code maxExtensionFactor}. {@code max} is extended in the
+   * same proportion.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);

@@ -6,10 +6,11 @@ import com.typesafe.config.Config;
  * Detects which of the library's configuration files, such as {@code pekko-raft-cluster.conf}, an
  * application has included.
  *
- * <p>An included file cannot safely append to Pekko's lists of extensions. The application's
- * settings may be resolved before Pekko's defaults are added, and the file's list would then
- * replace Pekko's list instead of extending it. The library's extensions are therefore always
- * listed in {@code reference.conf}, and they use this class to find out whether they are needed.
+ * <p>An included file cannot safely append to Pekko's lists of extensions with {@code +=}. The
+ * application's configuration may be resolved before Pekko's defaults are added. There is then no
+ * list to append to, so the file's list would replace Pekko's list instead of extending it. The
+ * library's extensions are therefore always listed in {@code reference.conf}, and they use this
+ * class to find out whether they are needed.
  */
 public final class IncludedConfigs {
   /**

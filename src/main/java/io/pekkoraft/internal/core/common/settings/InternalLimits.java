@@ -56,8 +56,8 @@ import java.util.function.BiFunction;
  *     been spawned, in addition to {@code client.timeout}. The extra time is needed because the
  *     peers must first open their journals, and a new group waits for all its nodes
  * @param maxSubscribers the maximum number of subscriptions of an actor system. A subscriber
- *     receives the values that a state machine publishes. It requests them with polls, which wait
- *     at a peer for new values. A peer also rejects new subscriptions while this number of polls is
+ *     receives the values that a state machine publishes. The subscriber sends polls, which wait at
+ *     a peer for new values. A peer also rejects new subscriptions while this number of polls is
  *     waiting
  * @param subscriptionTimeout how long a subscription stays active while no peer answers its polls
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
@@ -258,7 +258,8 @@ public record InternalLimits(
    * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). The WAL holds
    *     the Raft logs of the node's peers as Pekko Persistence events. With larger segments, writes
    *     wait longer while the WAL reclaims the space of deleted events. The WAL occupies at most
-   *     twice the size of the events that are not deleted, plus 11 segments
+   *     twice the size of the events that are not deleted, plus 11 segments (8 spare files that are
+   *     kept for reuse, and 3 segments that are being written or await cleaning)
    * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
    *     metrics
    * @param shutdownTimeout how long a node that is shutting down continues to answer the requests
@@ -267,9 +268,9 @@ public record InternalLimits(
    *     default is shorter than the usual scrape intervals of Prometheus
    * @param tlsReloadInterval the time after which new connections use certificates that have been
    *     replaced
-   * @param scrubRate the number of bytes per second that the scrub (the background verification of
-   *     the event store's data) reads, if that rate is enough to read all data in half of the
-   *     configured scrub interval
+   * @param scrubRate the normal number of bytes per second that the scrub (the background
+   *     verification of the event store's data) reads. The scrub raises its rate if it could not
+   *     otherwise read all data in half of the configured scrub interval
    * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
    *     default is enough for 5 TiB a day
    * @param archiveScrubInterval how often the whole backup archive is read to detect corruption

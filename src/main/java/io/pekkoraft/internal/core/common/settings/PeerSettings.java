@@ -186,9 +186,9 @@ public record PeerSettings(
    * subscribers.
    *
    * @param bufferBytes the total size of the most recently published values that each peer keeps
-   * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the
-   *     number of subscribers that may wait for new values at one peer before that peer rejects new
-   *     subscriptions
+   * @param maxSubscribers a limit that applies in two places. An actor system can have at most this
+   *     many subscriptions. A peer rejects new subscriptions while at least this many subscribers
+   *     are waiting for its next values
    * @param timeout how long a subscription stays active while no peer answers its requests for new
    *     values
    */

@@ -12,7 +12,8 @@ import java.time.Duration;
  *     the log; at least 1 ms
  * @param maxSessions the maximum number of sessions of all clients, from 1 to {@link #MAX_SESSIONS}
  * @param maxTotalReplyBytes the maximum total size of the cached replies of all sessions in bytes,
- *     from 1 to {@link #MAX_TOTAL_REPLY_BYTES}; each reply counts as its size plus 64 bytes
+ *     from 1 to {@link #MAX_TOTAL_REPLY_BYTES}; each reply counts as its size plus 64 bytes of
+ *     memory overhead
  * @param maxInFlight the maximum number of commands of one session in flight, from 1 to {@link
  *     #MAX_IN_FLIGHT}. The count starts at the oldest command without a reply, and includes later
  *     commands that have a reply already

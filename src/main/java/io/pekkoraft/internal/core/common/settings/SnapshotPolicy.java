@@ -11,15 +11,17 @@ import java.util.function.DoubleSupplier;
  * proportion to the size of the last snapshot, which keeps the cost per command constant (thesis
  * §5.1.3).
  *
- * <p>Each peer also multiplies the thresholds that {@code maxEntries} and {@code maxBytes} define
- * by its own {@link #intervalFactor}.
+ * <p>A snapshot is due when the applied entries reach {@code minEntries} and one of the two
+ * thresholds that {@code maxEntries} and {@code maxBytes} define. Each peer multiplies both
+ * thresholds by its own {@link #intervalFactor}, so that the peers take their snapshots at
+ * different times.
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
  *     minEntries}. If the last snapshot is larger than 1 MiB, the threshold is this number of
  *     entries for each 512 KiB of that snapshot
  * @param maxBytes the total size of the applied entries after which a snapshot is taken; at least
- *     1. If the last snapshot is larger than 1 MiB, the entries must also reach either 20 times the
- *     size of that snapshot or half of {@link Sizes#logLimit}
+ *     1. If the last snapshot is larger than 1 MiB, this threshold is raised to 20 times the size
+ *     of that snapshot, but is not raised beyond half of {@link Sizes#logLimit}
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. If the entries total at least 16 MiB, the minimum is multiplied
  *     by the peer's {@link #intervalFactor}. The minimum does not apply when the peer has to free
@@ -40,8 +42,8 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * The total size of the applied entries at or above which {@code minEntries} is multiplied by the
    * peer's {@link #intervalFactor}. The value is the default of {@code maxBytes} multiplied by
-   * {@link #MIN_INTERVAL_FACTOR}. With that default, no peer reaches its size threshold for a
-   * snapshot below this value.
+   * {@link #MIN_INTERVAL_FACTOR}. With that default, fewer bytes of entries cannot reach the size
+   * threshold of any peer.
    */
   private static final long LARGE_LOG_BYTES = 16 << 20;
 
@@ -147,10 +149,11 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   }
 
   /**
-   * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because few
-   * bytes of entries have been applied compared with the size of the pending timers. A pending
-   * timer is a command that the state machine has scheduled for later, and each snapshot contains
-   * all of them. The caller ignores the result if the peer has to free memory.
+   * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because the
+   * pending timers are large. If they exceed 1 MiB, the snapshot waits until the applied entries
+   * reach 8 times their size, multiplied by the peer's {@link #intervalFactor}. A pending timer is
+   * a command that the state machine has scheduled for later, and each snapshot contains all of
+   * them. The caller ignores the result if the peer has to free memory.
    *
    * <p>Without the postponement, the peers of a busy group would write all timers again and again.
    * Writing 100 000 timers takes about 50 ms of processor time.

@@ -7,8 +7,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 /**
  * Detects a test that has overridden the application's persistence settings with Pekko's in-memory
  * plugins. In the actor system of such a test, this library does not open any file or port
- * automatically. The exception is a test that uses the library's cluster configuration without the
- * replicated journal and sets {@code pekko-raft.temporary-data-dir}: its Raft node is started.
+ * automatically. However, the library does start its Raft node if the test sets {@code
+ * pekko-raft.temporary-data-dir} and uses the library's cluster configuration without the
+ * replicated journal.
  */
 public final class TestPlugins {
   /** The ids of Pekko's journal plugins that keep their events in memory. */

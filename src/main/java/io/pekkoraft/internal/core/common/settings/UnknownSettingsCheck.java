@@ -32,7 +32,7 @@ public final class UnknownSettingsCheck {
       Pattern.compile(
           String.join(
               "|",
-              "[^.]*dispatcher", // A dispatcher setting may be an alias of another dispatcher.
+              "[^.]*dispatcher", // A dispatcher may be set to the name of another dispatcher.
               "([^.]*dispatcher|leadership\\.priorities|demo)\\..+",
               "local-journal\\.event-adapter(s|-bindings)\\..+",
               "persistence\\.(journal|snapshot-store|state)\\..+",

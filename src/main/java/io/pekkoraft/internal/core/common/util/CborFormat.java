@@ -74,9 +74,9 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
       }
       return value;
     } catch (IOException e) {
-      // Do not keep the IOException as the cause, because IoErrors would then classify the failure
-      // as an I/O error, which affects only one peer. Corrupt bytes, in contrast, fail in the same
-      // way on every peer.
+      // Do not keep the IOException as the cause. IoErrors could then take the failure for a
+      // problem of this peer's disk or network, which a retry may overcome. Decoding the same
+      // bytes, however, fails in every retry and on every peer.
       var reason =
           e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.toString();
       throw malformed(

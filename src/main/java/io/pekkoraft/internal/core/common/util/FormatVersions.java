@@ -79,8 +79,8 @@ public record FormatVersions(int oldest, int newest) {
 
   /**
    * Throws like {@link #require} if {@code version} is newer than this range, but accepts every
-   * older version. This check is for data that may still record an older format version after the
-   * cluster has been upgraded.
+   * older version. This check is for stored data that an upgraded cluster has taken over from an
+   * earlier release, and that may still carry the format version of that release.
    */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));

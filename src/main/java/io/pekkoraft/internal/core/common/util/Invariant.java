@@ -3,9 +3,9 @@ package io.pekkoraft.internal.core.common.util;
 import java.util.Locale;
 
 /**
- * Checks the invariants of the library's own code, so that a bug stops a component before its
- * effects reach a disk or another node. These checks are always enabled. Java's {@code assert}
- * would be disabled in production, which is where rare orders of events occur.
+ * Checks the invariants of the library's own code, so that a component stops before the effects of
+ * a bug reach a disk or another node. These checks are always enabled. Java's {@code assert} would
+ * be disabled in production, which is where rare orders of events occur.
  *
  * <p>A {@link Violation} stops the component whose in-memory state can no longer be trusted, and
  * the component restarts from its stored state:
@@ -14,11 +14,11 @@ import java.util.Locale;
  *   <li>A Raft peer stops and recovers from its journal.
  *   <li>The embedded journal (the write-ahead log of a node's peers) fails all pending writes and
  *       reads its files again.
- *   <li>The writer of an event group (a Raft group that stores a share of the persistent entities)
- *       is the actor that validates the group's write requests and proposes them. It discards its
- *       in-memory state, including its queue of requests, and registers with the group as its
- *       writer again.
- *   <li>A replica of an event group stops its peer and reopens its RocksDB database.
+ *   <li>A replica of an event group (a Raft group that stores a share of the persistent entities)
+ *       stops its peer and reopens its RocksDB database.
+ *   <li>The writer of an event group (the actor that validates and proposes the group's write
+ *       requests) discards its in-memory state, including its queue of requests, and registers with
+ *       the group as its writer again.
  * </ul>
  *
  * A checked condition must therefore hold for <em>every</em> input. A malformed message, a corrupt

@@ -3,18 +3,20 @@ package io.pekkoraft.internal.core.common.util;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.Call;
 
 /**
- * Signals to the public API that a command handler is replaying a command that release 0.3.0
- * accepted, so that the API applies the validation rules of that release. After an upgrade, {@code
- * Applier} calls the handler through {@link #call} for each command in the log that a leader
- * running 0.3.0 appended.
+ * Signals to the public API that a command handler is replaying a command from release 0.3.0, so
+ * that the API applies the validation rules of that release. After an upgrade, {@code Applier}
+ * calls the handler through {@link #call} for each command that a leader running 0.3.0 appended to
+ * the log.
  *
  * <p>The current release accepts a negative delay in {@code Effect.thenStartTimer}, with which a
  * handler schedules a later command. In 0.3.0, that method threw an exception for such a delay, and
  * the caller was informed that its command had no effect. The command is still in the log. If the
- * replay accepted the delay, the command would take effect after all. The method itself must throw
- * again, because a handler may catch the exception and return a different {@code Effect}. Checking
- * the delay after the handler has returned would not reproduce that outcome. {@code thenStartTimer}
- * has no access to the command's context, so the flag is stored in a thread-local variable.
+ * replay accepted the delay, the command would take effect after all.
+ *
+ * <p>The method itself must throw again, because a handler may catch the exception and return a
+ * different {@code Effect}. Checking the delay after the handler has returned would not reproduce
+ * that outcome. {@code thenStartTimer} has no access to the command's context, so the flag is
+ * stored in a thread-local variable.
  */
 public final class LegacyRules {
   private static final ThreadLocal<Boolean> IN_EFFECT = new ThreadLocal<>();

@@ -32,9 +32,9 @@ public final class LocalAsk implements Extension {
   private final AtomicLong lastNumber = new AtomicLong();
 
   /**
-   * The requests that are waiting for a reply. They are keyed by their sequence numbers, so that
-   * the order in which they time out is reproducible, as the library's deterministic simulator
-   * requires.
+   * The requests that are waiting for a reply, by their sequence numbers. With these keys, unlike
+   * with identity hash codes, the map has the same iteration order in each run. Requests therefore
+   * time out in a reproducible order, as the library's deterministic simulator requires.
    */
   private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
 

@@ -31,8 +31,9 @@ public final class MessageBatcher<T> {
   /**
    * Creates a batcher for one actor.
    *
-   * @param send the function that sends a batch to the actor, which must call {@link Batch#take}.
-   *     The messages of a batch stay in memory until that batch or a later batch is taken
+   * @param send the function that sends a batch to the actor. The actor must call {@link
+   *     Batch#take} on the batch. The messages of a batch stay in memory until that batch or a
+   *     later batch is taken
    */
   public MessageBatcher(Consumer<Batch<T>> send) {
     this.send = send;

@@ -60,16 +60,19 @@ public final class RaftDispatchers {
     return system.dispatchers().lookup(PROJECTIONS);
   }
 
-  /** Returns the executor for the application's callbacks, which may block. */
+  /**
+   * Returns the executor for the application's callbacks, which may block. It runs the callbacks in
+   * batches on the {@link #CLIENTS} dispatcher.
+   */
   public static ExecutionContextExecutor clients(ActorSystem<?> system) {
     return CallbackExecutor.get(system);
   }
 
   /**
-   * Runs work that completes many requests, and wakes a thread for their callbacks only when the
-   * work has finished, or after about 10 ms. Otherwise, a thread that was woken for the first
-   * callback would go back to sleep before the second callback arrived, and each callback would
-   * cost two context switches.
+   * Runs work that completes many requests, and so queues many callbacks on {@link #clients}. The
+   * thread that runs these callbacks is woken only when the work has finished, or after about 10
+   * ms. Otherwise, a thread that was woken for the first callback would go back to sleep before the
+   * second callback arrived, and each callback would cost two context switches.
    *
    * @return the result of {@code work}
    */

@@ -31,9 +31,10 @@ public final class SchedulerTimers {
    * Returns {@code remaining}, or one nanosecond if it is zero or negative. Use this method for the
    * delay of a timer whose deadline may already have passed.
    *
-   * <p>When a timer is scheduled without a delay, Pekko's {@code ManualTime} runs all due timers on
-   * the caller's thread and sets its clock to their due times. If the test is advancing the time at
-   * that moment, the rest of that advance is lost.
+   * <p>A delay of zero disturbs tests that use Pekko's {@code ManualTime}. That scheduler then
+   * immediately runs all due timers on the caller's thread, and sets its clock to the due time of
+   * each. If the test is advancing the clock at that moment, the clock ends up short of the time
+   * that the test asked for.
    */
   public static Duration atLeastANanosecond(Duration remaining) {
     return remaining.isNegative() || remaining.isZero() ? Duration.ofNanos(1) : remaining;

@@ -46,7 +46,7 @@ public record RaftStatusValue(
   public record FollowerValue(LogIndex matchIndex, LogIndex nextIndex, FollowerStatus.State state)
       implements FollowerStatus {}
 
-  /** Returns the status of a peer that has not read its journal yet. */
+  /** Returns the status of a peer that has not read its stored Raft state yet. */
   public static RaftStatusValue recovering(PeerId id, String group) {
     return new RaftStatusValue(
         id,

@@ -24,7 +24,7 @@ import java.util.Optional;
 public enum ValueType {
   /**
    * A string, encoded in UTF-8 and terminated by a zero byte. A zero byte within the string is
-   * escaped by appending 0xff.
+   * written as the two bytes 0x00 0xff.
    */
   TEXT {
     @Override
@@ -106,7 +106,7 @@ public enum ValueType {
   /**
    * The maximum number of trailing zeros that {@link #normalized} keeps in an integer, so that its
    * {@code toString} shows all digits. An integer with more trailing zeros is printed with an
-   * exponent.
+   * exponent, so that a number such as 1e1000000 is not expanded to a million digits.
    */
   private static final int MAX_PRINTED_ZEROS = 40;
 

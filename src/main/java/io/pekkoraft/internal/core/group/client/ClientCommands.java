@@ -33,8 +33,8 @@ final class ClientCommands {
   private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 
   /**
-   * The command sequence of the session to which commands were most recently assigned, or null
-   * before the first command is assigned.
+   * The object that numbers and sends the commands of the most recently used session, or null until
+   * the first session is used.
    */
   private @Nullable CommandSequence lastUsed;
 

@@ -11,10 +11,12 @@ import java.util.function.LongFunction;
  *
  * <p>The group applies a command only after its predecessor, and rejects a command that arrives too
  * early. If each rejected command were retried on its own timer, most retries would arrive too
- * early again. Therefore only the oldest unanswered command is retried by the {@link
- * RequestRetrier}, and the later commands are sent behind each of its attempts (go-back-N, as in
- * TCP). For example, if commands 5 to 9 are in flight and the leader rejects 6, the group also
- * rejects 7 to 9. When 5 is answered, the client sends 6 to 9 again.
+ * early again. Therefore the {@link RequestRetrier} retries only the oldest unanswered command.
+ * After each attempt, the later commands are sent to the same leader (go-back-N, as in TCP).
+ *
+ * <p>For example, commands 5 to 9 are in flight, and the leader rejects 6 because it is overloaded.
+ * Commands 7 to 9 now arrive too early, so they are rejected too. When 5 is answered, the client
+ * sends 6 to 9 again.
  */
 final class CommandSequence {
   private final SessionId session;

@@ -173,10 +173,9 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Returns true if the request may be sent only to a peer that is known to lead, and therefore
-   * must not be used to search for the leader. The search may try a peer that does not answer. The
-   * outcome of the request would then be unknown, and the policy {@link Retry#AT_MOST_ONCE} would
-   * forbid a retry.
+   * Returns true if the request may be sent only to a peer that is known to lead. Other requests
+   * may be sent to a peer that might lead, in order to find the leader. If that peer does not
+   * answer, the outcome is unknown, and the policy {@link Retry#AT_MOST_ONCE} would forbid a retry.
    */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
@@ -210,8 +209,9 @@ public final class PendingRequest<A> {
 
   /**
    * Reverses {@link #hold}, so that the retrier sends the request when it is due. Also resets the
-   * backoff, because the group applies the commands of a {@link CommandSequence} in order, and may
-   * have rejected this command only because an earlier command was missing.
+   * backoff, because the earlier failures may say nothing about the next attempt: the group applies
+   * the commands of a {@link CommandSequence} in order, and may have rejected this command only
+   * because an earlier command was missing.
    */
   void release() {
     isHeld = false;

@@ -178,9 +178,9 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onTick() {
-    // commands.tick() must run first. A command that times out reports the error with which the
-    // request to open a session was last rejected. requests.tick() may time out that request, and
-    // the error would then be lost.
+    // commands.tick() must run first. If a command times out while it waits for a session, its
+    // error includes the reason why the request to open that session was last rejected.
+    // requests.tick() may time out that request, and the reason would then be lost.
     commands.tick();
     requests.tick();
     commands.sendDue();

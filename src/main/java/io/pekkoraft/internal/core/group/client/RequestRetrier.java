@@ -212,9 +212,9 @@ public final class RequestRetrier {
 
   /**
    * Searches for the leader by sending {@code GetMembers}, which changes nothing and which only a
-   * leader can serve. The caller's {@code request} is not used for the search, because it must not
-   * be retried after an unknown outcome. It would therefore fail if the search tried a peer that
-   * does not answer, even if that peer does not lead.
+   * leader can serve. The caller's {@code request} has the policy {@link Retry#AT_MOST_ONCE}, and
+   * is therefore not used for the search. If that request went to a peer that does not answer, its
+   * outcome would be unknown and it could not be retried, even if that peer does not lead.
    *
    * <p>If a search is already running and was last rejected with {@link Overloaded}, {@code
    * request} fails with that error.
@@ -365,9 +365,9 @@ public final class RequestRetrier {
 
   /**
    * Returns the delay before the next attempt after a {@code NotLeader} reply, in nanoseconds. A
-   * request that is sent only to a known leader backs off after repeated rejections, because a
-   * leader that is transferring its leadership rejects commands with {@code NotLeader} until the
-   * transfer ends.
+   * request for the leader with the policy {@link Retry#AT_MOST_ONCE} is sent only to a peer that
+   * is known to lead. Such a request backs off after repeated rejections, because a leader that is
+   * transferring its leadership rejects commands with {@code NotLeader} until the transfer ends.
    */
   private long delayAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) { // Ask each peer once without a delay, and then back off.

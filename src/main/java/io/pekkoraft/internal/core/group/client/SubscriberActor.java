@@ -52,8 +52,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
 
   /**
-   * How long a {@link GapSearch} continues after every peer has been asked, because a peer that has
-   * not answered may be restarting.
+   * How long the search for a peer that still has the requested values (a {@link GapSearch})
+   * continues after every peer has been asked. The search continues because a peer that has not
+   * answered may be restarting.
    */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 

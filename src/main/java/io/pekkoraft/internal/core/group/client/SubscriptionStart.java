@@ -20,10 +20,11 @@ import java.util.function.UnaryOperator;
 public record SubscriptionStart(
     Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
   /**
-   * Creates the parameters with the configured timeout. A subscription that starts at the current
-   * index delays this actor system's commands to the group until it is open, so that the subscriber
-   * does not miss the values that those commands publish. Such a subscription therefore uses the
-   * timeout of an ordinary client request instead of the timeout for notifications.
+   * Creates the parameters with the configured timeout. While a subscription that starts at the
+   * current index is being opened, this actor system's commands to the group are delayed, so that
+   * the subscriber does not miss the values that those commands publish. Such a subscription
+   * therefore uses the timeout of an ordinary client request instead of the timeout for
+   * notifications.
    */
   public static SubscriptionStart of(
       Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {

@@ -57,7 +57,16 @@ public final class FollowerReads {
     this.replies = replies;
   }
 
-  /** Returns whether a follower can serve the read with a read index from its leader. */
+  /**
+   * Returns whether this follower may serve the read with a read index from its leader. The levels
+   * {@code Linearizable} and {@code Lease} are excluded, because they are defined as reads that the
+   * leader answers. A client that wants the same guarantee from a follower uses the level {@code
+   * Follower}.
+   *
+   * <p>The follower serves no reads here while the group knows it under a different incarnation
+   * (the random id that a peer chooses when it creates its journal), for example because the
+   * follower has lost its disk.
+   */
   public boolean canServe(ReadRequest<?> read) {
     return !(read.consistency() instanceof ReadConsistency.Linearizable)
         && !(read.consistency() instanceof ReadConsistency.Lease)

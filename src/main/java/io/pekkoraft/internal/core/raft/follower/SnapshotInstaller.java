@@ -198,7 +198,8 @@ public final class SnapshotInstaller {
     receiver
         .failed(failed.attempt())
         .ifPresent(meta -> snapshots.notInstalled(meta.position(), failed.reason()));
-    // Deletes the received file, which is unusable even if it is complete.
+    // Deletes the received file. Even a complete file is unusable, because it could not be stored
+    // or loaded.
     snapshots.keepOnly(List.of());
   }
 

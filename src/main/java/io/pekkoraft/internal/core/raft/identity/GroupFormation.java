@@ -46,7 +46,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * after every founding member has reported an empty disk in this way. A quorum of reports would not
  * be enough, because the remaining founding members could hold entries that an earlier group has
  * acknowledged. The only exception is a founding member that the placement driver, which assigns
- * replicas to cluster nodes, is moving to another node; see {@link #awaitedFounders}.
+ * replicas to cluster nodes, is moving to another node; see {@link #awaitedFounders}. In the
+ * diagram, {@code GroupJoined} is the journal event that makes a peer a member of the group.
  *
  * <pre>
  *   p1, the lowest id                 p2 and p3
@@ -63,8 +64,11 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * other peers. These founding members must not bootstrap a second group with their empty disks.
  * Therefore a peer stops acting as a founding member once it learns that the group knows it under
  * another incarnation. The peer stores this mismatch in its journal, so that the rule still holds
- * after a restart. A mismatch is ignored if it is reported by a group that was deliberately deleted
- * on this node. The peer then waits until the other founding members have deleted that group too.
+ * after a restart.
+ *
+ * <p>A group that was deliberately deleted on this node may still be running on other nodes. The
+ * peer ignores a mismatch that such a group reports, and waits until the other founding members
+ * have deleted that group too.
  */
 public final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -219,9 +223,10 @@ public final class GroupFormation {
    * therefore stops waiting for such a member, provided that the remaining founding members are a
    * quorum.
    *
-   * <p>The members that are no longer awaited are still voters in the initial configuration. Any
-   * two quorums of the founding members therefore share a member, and that member belongs to only
-   * one group, so two groups with these voters cannot both have a quorum.
+   * <p>The members that are no longer awaited are still voters in the initial configuration. If
+   * they bootstrapped a second group, both groups would therefore have the same voters. Any two
+   * quorums of these voters share a member, and a member belongs to only one group. So at most one
+   * of the groups can have a quorum.
    *
    * <p>This does not protect the entries of an earlier group. If all awaited members and this peer
    * have lost their disks, a member that is no longer awaited may hold the only copy of

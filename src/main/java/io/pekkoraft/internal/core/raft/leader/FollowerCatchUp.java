@@ -118,10 +118,13 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Lets the journals of the leader and its followers discard the retained entries that all peers
-   * have stored by now (see {@link LeaderRetention}). Also releases the snapshot, the entries and
-   * the journal page that are held for a follower, if replication to that follower is paused
-   * because its disk is nearly full, or if it has not answered for {@code MAX_SILENCE}.
+   * Lets the journals discard the retained entries that all peers have stored by now. This includes
+   * the journals of the followers, which retain entries for lagging peers too (see {@link
+   * LeaderRetention}).
+   *
+   * <p>Also releases the snapshot, the entries and the journal page that are held for a follower,
+   * if replication to that follower is paused because its disk is nearly full, or if it has not
+   * answered for {@code MAX_SILENCE}.
    */
   public void releaseUnneeded() {
     followers.all().forEach(this::endIfStuck);

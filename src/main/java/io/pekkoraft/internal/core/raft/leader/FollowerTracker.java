@@ -186,9 +186,11 @@ public final class FollowerTracker {
   // The time since the followers last answered.
 
   /**
-   * Returns the current time, against which the silence of followers is measured. If a test
-   * advances the clock in jumps with {@code ManualTime}, this method also marks every running
-   * follower as heard now, because that follower would have answered during the jump.
+   * Returns the current time, against which the silence of followers is measured.
+   *
+   * <p>In tests that use {@code ManualTime}, this method also marks every running follower as heard
+   * now. Such a test advances the clock in jumps, and a running follower would have answered during
+   * a jump.
    */
   private long silenceJudgedAt() {
     var now = leaderContact.clock().now();
@@ -289,8 +291,8 @@ public final class FollowerTracker {
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
    * when other voters fail. Called on each heartbeat tick. For each voter that has answered since
-   * the previous tick, the length of its preceding silence is reported to {@link
-   * LeaderContact#followerAnswered}, which can extend the election timeout to cover such delays.
+   * the previous tick, this method tells {@link LeaderContact#followerAnswered} how long the voter
+   * had been silent at that tick. That call can extend the election timeout to cover such delays.
    */
   public void adaptElectionTimeout() {
     var current = silence();

@@ -85,9 +85,11 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Starts a heartbeat round. Each follower receives the missing entries that can be sent to it
-   * now. A follower in {@code asked} that receives no entries is sent an empty {@code
-   * AppendEntries} instead.
+   * Starts a heartbeat round. Every follower receives the missing entries that can be sent to it
+   * now.
+   *
+   * @param asked the followers from which the leader wants a reply. If one of them receives no
+   *     entries, it is sent an empty {@code AppendEntries} instead
    */
   private void sendRound(Set<PeerId> asked, boolean mayCoalesce) {
     followers.beginRound();
@@ -117,9 +119,10 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Sends a heartbeat round only to the fastest followers that form a quorum with the leader, or to
-   * all followers if the fastest are not known yet. If one of these followers does not answer, the
-   * next regular heartbeat, which goes to all followers, provides the quorum of replies instead.
+   * Starts a heartbeat round that asks only the fastest followers for a reply, as many as form a
+   * quorum with the leader. All followers are asked if the fastest are not known yet. If a follower
+   * that was asked does not answer, the next regular heartbeat, which goes to all followers,
+   * provides the quorum of replies instead.
    */
   void sendRoundToFastestQuorum() {
     var fastest = rounds.fastestQuorum(state.configuration());

@@ -126,9 +126,9 @@ final class JournalPages {
 
   /**
    * Returns the maximum size of a page in bytes. The size is half of the limit on unacknowledged
-   * bytes for one follower, so that two pages reach that limit. It is reduced if one page for each
-   * group on this node would exceed a quarter of the memory budget that the peers of the node share
-   * for their logs.
+   * bytes for one follower, so that two pages reach that limit. The peers on this node also share a
+   * memory budget for their logs. A page is at most a quarter of one peer's share, so that pages
+   * use only a part of the budget even if all groups read a page at once.
    */
   private long pageBytes() {
     return Math.min(

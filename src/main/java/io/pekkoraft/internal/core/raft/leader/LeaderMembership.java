@@ -39,7 +39,7 @@ import org.apache.pekko.pattern.StatusReply;
  * <pre>
  *   request ──▶ new voters catch up ─▶ C(old,new) ──▶ C(new) ──▶ reply, notify removed peers
  *                      │                    ▲
- *                      └─▶ rejected         └── or a change that an earlier leader started
+ *                      └─▶ rejected         └── a new leader resumes an unfinished change here
  * </pre>
  *
  * <p>As the leader's {@link KnownPeers}, this class also decides from which peers the leader
@@ -360,7 +360,9 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * Returns whether this leader must step down, because a configuration in which it is not a voter
-   * is committed. The leader first has to commit an entry of its own term.
+   * is committed. A removed voter can still be elected while it does not know that this
+   * configuration is committed (thesis §4.2.2). It then leads until it has committed an entry of
+   * its own term, which also commits the configuration (§5.4.2).
    */
   public boolean mustStepDown() {
     return state.membership().mustStepDown(state.id(), state.log().committed())

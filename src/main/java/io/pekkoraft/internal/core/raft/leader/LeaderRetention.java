@@ -90,8 +90,9 @@ final class LeaderRetention {
    */
   void update() {
     var base = state.log().base().index();
-    // A follower that is copying its on-disk data from another node is always sent the newest
-    // snapshot (see LeaderSnapshots), so its pin advances to the index of that snapshot.
+    // While a follower copies its on-disk data from another node, the leader keeps offering it
+    // newer snapshots (see LeaderSnapshots). The follower needs only the entries after the snapshot
+    // that it installs, so its pin advances to the index of the snapshot being sent.
     pins.replaceAll(
         (follower, index) ->
             index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));

@@ -62,8 +62,11 @@ public final class LeaderSnapshots {
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
   /**
-   * The followers that are copying their on-disk data from another node and have not caught up with
-   * that node yet.
+   * The followers that have replied {@link Decision#COPYING}: they are copying their on-disk data
+   * from another node, and are offered each newer snapshot. A follower leaves this set when it
+   * replies {@link Decision#BEHIND}, which means that its copy has not started or has almost
+   * finished. That follower is offered the same snapshot again, so that its data can catch up with
+   * the snapshot.
    */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
@@ -233,10 +236,11 @@ public final class LeaderSnapshots {
    * progress and can take long for a large state. Either this leader is reading the snapshot, or
    * the follower is loading the snapshot or copying its on-disk data from another node. {@link
    * LeaderMembership} keeps waiting for a new voter while this method returns true and that peer
-   * still answers the leader.
+   * still answers heartbeats.
    *
-   * <p>If a follower's copy stalls, the follower signals this by no longer answering the transfer.
-   * After a while, the transfer then no longer counts as waiting.
+   * <p>A follower whose copy has stalled still answers heartbeats, but stops answering the snapshot
+   * transfer. Its copy no longer counts as disk work once the transfer has been unanswered for more
+   * than two resend intervals, so a single lost message is not mistaken for a stall.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
@@ -251,9 +255,9 @@ public final class LeaderSnapshots {
 
   /**
    * Returns how long {@code follower} has not answered its snapshot transfer, for example because
-   * it is out of disk space. Returns zero if there is no transfer. The leader retains the log
-   * entries that the follower will need after the snapshot, so {@link FollowerCatchUp} aborts a
-   * transfer that remains unanswered for too long.
+   * it is out of disk space. Returns zero if there is no transfer. During a transfer, the leader
+   * retains the log entries after the snapshot that is being sent. {@link FollowerCatchUp}
+   * therefore aborts a transfer that remains unanswered for too long.
    */
   Duration unansweredFor(PeerId follower) {
     var sender = senders.get(follower);

@@ -246,7 +246,8 @@ public final class LeadershipTransfer {
 
   /**
    * Reports the outcome of the current transfer, because this peer no longer leads. The transfer
-   * counts as completed if {@code TimeoutNow} was sent, and as superseded otherwise.
+   * counts as completed if {@code TimeoutNow} was sent and {@link #quorumLost} has not been called
+   * since. Otherwise it counts as superseded.
    */
   public void abandon() {
     currentTransfer.ifPresent(

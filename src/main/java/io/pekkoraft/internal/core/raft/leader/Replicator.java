@@ -166,8 +166,8 @@ public final class Replicator {
   /**
    * Returns {@code entry} with an {@link EntryTimestamp} if it needs one. A busy leader appends
    * hundreds of entries per millisecond, so only the first entry of each millisecond is given a
-   * timestamp. An entry that already has a timestamp keeps its wall-clock time, and only its
-   * elapsed time is updated.
+   * timestamp. An entry that fires a state machine's wall-clock timer arrives with a timestamp. It
+   * keeps its wall-clock time, and only its elapsed time is updated.
    */
   private LogEntry stamped(LogEntry entry) {
     var nowMillis = state.clock().nowMillis();
@@ -304,10 +304,10 @@ public final class Replicator {
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
-    // If the entry before nextIndex is no longer in memory, the message names the oldest position
-    // that is still in memory instead. Such a message is always a heartbeat without entries. The
-    // follower normally rejects it, but even a rejection shows that the follower still follows this
-    // leader.
+    // If the entry before nextIndex is no longer in memory, the message names the position just
+    // before the first entry in memory instead. Such a message is always a heartbeat without
+    // entries. The follower normally rejects it, but even a rejection shows that the follower still
+    // follows this leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(

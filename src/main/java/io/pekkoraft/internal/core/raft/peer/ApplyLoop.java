@@ -86,11 +86,11 @@ public final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. That is possible because
-   * a command can fail on the leader but succeed on this peer. The state of this peer then differs
-   * from the state of the other peers, so this method throws an exception. A restart repairs the
-   * state, because the peer then applies its log again without the command. If the peer's snapshot
-   * already includes the command, the peer has to be replaced instead.
+   * Checks that this peer has not applied a command that the group skips. A command can fail on the
+   * leader, and therefore be skipped, although it has succeeded on this peer. The state of this
+   * peer then differs from the state of the other peers, so this method throws an exception. A
+   * restart repairs the state, because the peer then applies its log again without the command. If
+   * the peer's snapshot already includes the command, the peer has to be replaced instead.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -160,8 +160,8 @@ public final class ApplyLoop {
   }
 
   /**
-   * Throws an exception if a failed command may have left changes in the state, because the state
-   * machine modifies its state in place. A retry would then apply these changes a second time, so
+   * Throws an exception if the state machine modifies its state object in place. The failed command
+   * may then have left changes in that object. A retry would apply these changes a second time, so
    * the peer has to restart and rebuild its state from the log.
    */
   private void requireUndone(FailedEntry failed) {

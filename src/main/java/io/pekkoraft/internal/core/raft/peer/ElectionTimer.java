@@ -69,8 +69,9 @@ public final class ElectionTimer {
   /**
    * Handles the message {@code CheckElectionTimer}, and returns whether the timer has expired.
    *
-   * @return false if the timer was restarted or canceled after the message was sent, or if the peer
-   *     first has to handle the other messages in its mailbox
+   * @return false if the timer was restarted or canceled after the message was sent. Also false for
+   *     the first message after the deadline, because a message from the leader may be waiting
+   *     behind it in the mailbox. {@code CheckElectionTimer} is then sent again
    */
   public boolean hasExpired() {
     return alarm.onTimerMessage();

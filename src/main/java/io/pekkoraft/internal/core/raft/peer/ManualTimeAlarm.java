@@ -22,11 +22,11 @@ final class ManualTimeAlarm extends ElectionAlarm {
   }
 
   /**
-   * Sets the alarm, and always restarts the Pekko timer for the exact deadline. An ordinary alarm
-   * lets a running timer fire early, and then starts it again for the remaining time. With {@code
-   * ManualTime}, the jump of the clock might be over by then, so the alarm would miss a deadline
-   * within that jump. The timeout is rounded down, because the timers of {@code ManualTime} count
-   * whole milliseconds.
+   * Sets the alarm, and always restarts the Pekko timer for the exact deadline. When the deadline
+   * moves to a later time, an ordinary alarm keeps its Pekko timer, which fires at the old deadline
+   * and is then started again for the remaining time. With {@code ManualTime}, the jump of the
+   * clock might be over by then, so the alarm would miss a deadline within that jump. The timeout
+   * is rounded down, because the timers of {@code ManualTime} count whole milliseconds.
    */
   @Override
   void set(Duration timeout) {

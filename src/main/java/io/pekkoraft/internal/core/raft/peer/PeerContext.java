@@ -96,7 +96,8 @@ public final class PeerContext {
   /**
    * Returns the reason why this peer's group is closed for writes on this node, or empty if it is
    * open. For example, a node is closed so that another cluster can take over in a planned
-   * failover. While the group is closed, a leader appends no commands and fires no timers.
+   * failover. While the group is closed, a leader appends no commands and fires none of the state
+   * machine's timers.
    */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();
@@ -129,15 +130,16 @@ public final class PeerContext {
   }
 
   /**
-   * Returns a view of the other peers if a test controls the clock with Pekko's {@code ManualTime},
-   * or empty if the peer runs in real time.
+   * Returns information about the other peers if a test controls the clock with Pekko's {@code
+   * ManualTime}, or empty if the peer runs in real time. The peer needs this information so that it
+   * does not mistake a jump of the test's clock for the failure of another peer.
    */
   public Optional<ManualTimePeers> manualTime() {
     return setup.environment().manualTime();
   }
 
   /**
-   * Returns how late a timer may fire on an idle machine. A longer delay indicates that the peer
+   * Returns how late a timer may fire on an idle computer. A longer delay indicates that the peer
    * was busy or paused.
    */
   public Duration usualTimerDelay() {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A function of a peer that goes beyond the Raft paper and Ongaro's thesis, such as firing the
+ * A capability of a peer that goes beyond the Raft paper and Ongaro's thesis, such as firing the
  * timers of the state machine or repairing lost data. The roles (follower, candidate, leader and so
  * on) use these features only through this interface, so that the code of a role can be read side
  * by side with the paper. The class {@code PeerFeatures} lists the features of each role.
@@ -95,7 +95,11 @@ public interface PeerFeature {
   /** Called before the leader sends its periodic heartbeats. */
   default void onHeartbeat() {}
 
-  /** Called when a write to the journal may have started, and when a write has completed. */
+  /**
+   * Called after the peer has asked its journal to write any pending changes, and again whenever a
+   * write has completed. The first call does not imply that a write has started, because there may
+   * have been nothing to write.
+   */
   default void onWriteProgress() {}
 
   /**

@@ -28,10 +28,10 @@ import java.util.random.RandomGenerator;
  * @param group the name of the group
  * @param founders the founding members, that is, the initial configuration of the group, which must
  *     contain {@code id}. Pass {@link Configuration#NONE} for a peer that joins an existing group
- *     and receives the configuration from the leader. Once the peer's journal names a group, the
- *     founding members no longer determine the configuration, and are only compared with the
- *     initial configuration in the journal, to detect a node that was started with the wrong data
- *     directory
+ *     and receives the configuration from the leader. Once the peer has bootstrapped or joined a
+ *     group, it has recorded that in its journal, and this parameter no longer determines the
+ *     configuration. The parameter then serves to detect mistakes, such as a node that was started
+ *     with the wrong data directory
  * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
  * @param persistence starts the child actor that stores the persistent state

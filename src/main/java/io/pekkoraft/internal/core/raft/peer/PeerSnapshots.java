@@ -46,7 +46,9 @@ public final class PeerSnapshots {
   /**
    * Determines how much of the log stays in memory if the state machine keeps its data on disk. The
    * peer {@linkplain #unloadApplied unloads} applied entries once the log in memory exceeds {@code
-   * max-log-size} divided by this number.
+   * max-log-size} divided by this number, for example 256 KiB for a setting of 128 MiB. So little
+   * is enough because a leader can read older entries back from its journal if a follower needs
+   * them.
    */
   private static final int LOADED_LOG_DIVISOR = 512;
 
@@ -215,10 +217,10 @@ public final class PeerSnapshots {
    * its data on disk, outside its snapshots (see {@code DiskState}). The entries remain in the
    * journal. A snapshot would also free the memory, but would force the data to be flushed to disk.
    *
-   * <p>Nothing is removed while a snapshot is being taken. With each snapshot, the journal records
-   * the base of the log (the position before its first entry in memory), and treats the entries
-   * through the base as replaced by the snapshot. The base therefore must not advance past that
-   * snapshot.
+   * <p>Nothing is removed while a snapshot is being taken. When that snapshot is complete, the
+   * journal records the base of the log (the position before its first entry in memory), and treats
+   * the entries through the base as replaced by the snapshot. Removing entries in the meantime
+   * could move the base past the last entry that the new snapshot includes.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {
@@ -279,10 +281,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Takes a new snapshot even if no entry has been applied since the snapshot in effect, so that
-   * the old snapshot and the older journal records are no longer needed. Does nothing if the peer
-   * has applied no entry, if it has no state because its snapshot could not be loaded, or if {@link
-   * #takeIfApplied} cannot start a snapshot now.
+   * Takes a new snapshot even if no entry has been applied since the snapshot in effect. The old
+   * snapshot and the older journal records are then no longer needed, which helps if they are
+   * corrupt, for example. Does nothing if the peer has applied no entry, if it has no state because
+   * its snapshot could not be loaded, or if {@link #takeIfApplied} cannot start a snapshot now.
    */
   public void renew() {
     if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.isSnapshotLost()) {
@@ -391,8 +393,9 @@ public final class PeerSnapshots {
    * <p>The budget asks the peers that hold the most memory first, and asks no further peer while it
    * expects their snapshots to free enough. If those snapshots are slow, this peer could reach its
    * limit without being asked. It therefore also takes a snapshot on its own initiative once it
-   * uses half of the memory that is available to it, provided that the entries applied since its
-   * last snapshot make up at least a quarter of that memory.
+   * uses half of the memory that is available to it. A snapshot frees only applied entries, so the
+   * peer does this only if the entries applied since its last snapshot make up at least a quarter
+   * of the available memory.
    */
   private boolean mustFreeMemory() {
     var memory = context.memory();
@@ -405,8 +408,9 @@ public final class PeerSnapshots {
 
   /**
    * Returns the memory usage in bytes at which this peer, as the leader, rejects commands. The
-   * limit is three quarters of the memory budget that is available to this peer, or half if its
-   * last snapshot failed.
+   * limit is three quarters of the memory budget that is available to this peer, which leaves room
+   * for the node's other groups. It is only half if the last snapshot failed, because the peer then
+   * cannot give the memory back.
    */
   public long leaderMemoryLimit() {
     return context.memory().available() / 4 * (failedAtNanos.isPresent() ? 2 : 3);
@@ -424,8 +428,9 @@ public final class PeerSnapshots {
   /** Whether this peer holds at least {@code limit} bytes of the memory budget. */
   public boolean hasReached(long limit) {
     if (context.memory().usedBytes() >= limit) {
-      // The account includes entries that wait for the disk, and their writes may have completed
-      // since the last update.
+      // Recompute the usage, because it may be too high. It includes the entries that are waiting
+      // to be written to the journal, and those writes may have completed since it was last
+      // computed.
       state.updateMemoryAccount();
     }
     return context.memory().usedBytes() >= limit;
@@ -437,8 +442,9 @@ public final class PeerSnapshots {
 
   /**
    * Returns whether a follower must reject entries, because it is short of memory and cannot free
-   * any. A follower cannot free memory while its snapshot is being taken or has failed, while it
-   * cannot apply an entry, or while the state machine's disk is behind with its writes.
+   * any. A follower cannot free memory while its snapshot is being taken or has failed, or while it
+   * cannot apply an entry. The same holds while it has paused applying entries because too many
+   * changes of its state machine are waiting to be written to disk.
    *
    * <p>A leader's log is limited to {@code max-log-size}, but a follower's log may grow to twice
    * that size. Without this reserve, a group in which no peer can apply a command could not

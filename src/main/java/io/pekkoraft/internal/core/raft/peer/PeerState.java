@@ -369,9 +369,9 @@ public final class PeerState {
 
   /**
    * Returns true if the peer has lost its snapshot or cannot apply its log, and therefore asks the
-   * leader for a snapshot that includes the peer's commit index. While the peer waits, its commit
-   * index does not advance, because the peer installs only a snapshot that includes its commit
-   * index. If that index kept advancing, each snapshot would be too old by the time it arrives.
+   * leader for a snapshot. A peer never installs a snapshot that ends before its commit index.
+   * While the peer waits, it therefore does not advance that index. Otherwise each snapshot could
+   * be too old by the time it arrives.
    */
   public boolean needsSnapshot() {
     return cannotReplay || isSnapshotLost();

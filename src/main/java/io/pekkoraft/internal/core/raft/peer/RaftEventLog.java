@@ -97,9 +97,9 @@ public final class RaftEventLog {
 
   /**
    * Returns the log level for ordinary changes, such as a new leader. The level is DEBUG if the
-   * state machine implements {@link OnDiskStateMachine}, and INFO otherwise. DEBUG is intended for
-   * the groups of the event store (the library's replicated storage for Pekko Persistence), because
-   * a node runs many of these groups and logs a summary instead.
+   * state machine implements {@link OnDiskStateMachine}, and INFO otherwise. The groups of the
+   * event store (the library's replicated storage for Pekko Persistence) have such a state machine.
+   * A node runs many of these groups, and logs a summary instead.
    */
   Level levelOfChanges() {
     return setup.machine() instanceof OnDiskStateMachine ? Level.DEBUG : Level.INFO;

@@ -87,8 +87,8 @@ public final class ReadReplies {
    *
    * <p>If this peer had not applied the requested index when the read arrived, the read has already
    * waited for the ReadIndex protocol (thesis §6.4). After that wait, this peer has applied every
-   * index that a client can have received before it sent the read, so an index that is still not
-   * applied cannot be a valid result of this group.
+   * index that a client can have received before it sent the read. If the index is still not
+   * applied, it therefore comes from another group, or this group has lost data.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast

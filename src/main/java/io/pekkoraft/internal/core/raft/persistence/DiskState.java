@@ -59,10 +59,7 @@ public interface DiskState {
     }
   }
 
-  /**
-   * Thrown by the snapshot format if the data on disk is older than the snapshot that is being
-   * read.
-   */
+  /** Thrown while a snapshot is being read, if the data on disk is older than that snapshot. */
   final class Behind extends IOException {
     public Behind(String message) {
       super(message);
@@ -108,7 +105,7 @@ public interface DiskState {
 
   /**
    * Tells the state machine on a leader whether to reject the application's writes, except those
-   * that delete data. Writes are rejected while no quorum can be formed without a voter whose disk
+   * that delete data. Writes are rejected while every possible quorum includes a voter whose disk
    * is nearly full.
    *
    * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
@@ -122,8 +119,8 @@ public interface DiskState {
    * the follower cannot install until it has the data. A copy that is already in progress
    * continues.
    *
-   * @param leader the peer from which a new copy starts. A copy that has already started switches
-   *     to this peer only if it abandons its current source
+   * @param leader the source for a new copy. A copy that is in progress uses this peer only after
+   *     giving up on its current source
    */
   void requestCopy(PeerId leader);
 

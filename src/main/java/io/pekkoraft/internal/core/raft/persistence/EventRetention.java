@@ -14,7 +14,8 @@ import java.util.Deque;
  * <ul>
  *   <li>the first event that contains an entry that is still in the log
  *   <li>the last {@link PeerEvent.Compacted} event, which records the current snapshot
- *   <li>the first event whose entries were all truncated since the last {@code Compacted} event
+ *   <li>the first event that has lost all its entries to truncations that happened after the last
+ *       {@code Compacted} event
  * </ul>
  */
 final class EventRetention {

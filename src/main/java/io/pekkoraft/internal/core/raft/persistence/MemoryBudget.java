@@ -20,10 +20,10 @@ import org.apache.pekko.actor.typed.Extension;
  * budget, it would also block the other groups on its node, such as those of the replicated journal
  * and the distributed locks. Each peer may therefore fill only a part of the memory that the other
  * peers leave {@linkplain Account#available available}, and only its own group rejects commands
- * when it reaches that limit. For example, with a budget of 128 MiB, a leader whose snapshots fail
- * rejects commands once it holds 64 MiB, and a second such leader once it holds 32 MiB. Network
- * switches share their buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length
- * Thresholds for Shared-Memory Packet Switches", 1998).
+ * when it reaches that limit. For a leader whose snapshots fail, that part is one half. With a
+ * budget of 128 MiB, such a leader rejects commands once it holds 64 MiB, and a second such leader
+ * once it holds 32 MiB. Network switches share their buffers in the same way (Choudhury and Hahne,
+ * "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", 1998).
  *
  * <p>This class is thread-safe.
  */
@@ -55,8 +55,8 @@ public final class MemoryBudget implements Extension {
    * <p>The event store can use this memory because its Raft logs need little heap: they unload
    * entries that have been applied, which means that the entries are removed from memory but stay
    * on disk. The unloaded entries still count in {@link #used}, because a restarted peer loads them
-   * again. The budget therefore reserves memory for them that is needed only at a start, when the
-   * caches and queues are still empty. At all other times, the caches and queues use that memory.
+   * again. The entries need that memory only while the node starts, when the caches and queues are
+   * still empty. At all other times, the caches and queues use it.
    */
   public enum Share {
     /**

@@ -51,8 +51,9 @@ final class PageReader implements JournalReplay.Listener {
   }
 
   /**
-   * Adds the entries of an event to the page. The event replaces any entries already collected from
-   * its first index on, because those entries were truncated from the log.
+   * Adds the entries of an event to the page. If the event's first entry has the index n, any
+   * entries already collected at n or above are discarded, because they were truncated from the
+   * log.
    */
   private void add(EntriesAppended appended) {
     var slot = countThrough(appended.first().previous());

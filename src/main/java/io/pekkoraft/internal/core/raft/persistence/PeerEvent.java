@@ -52,8 +52,9 @@ public sealed interface PeerEvent {
   record GroupForced(PeerIdentity identity) implements PeerEvent {}
 
   /**
-   * The peer's term and log index must both jump to {@code index}. Before the peer serves requests,
-   * it replaces its whole log with a snapshot at that position (see {@code LogRenewal}).
+   * The peer's log index must jump to {@code index}, and its term must jump to the same number.
+   * Before the peer serves requests, it replaces its whole log with a snapshot at that position
+   * (see {@code LogRenewal}).
    *
    * <p>The jump lets a new group start above all terms and indexes of a former group with the same
    * name, because applications use these numbers as fencing tokens. The event is written after
@@ -120,9 +121,10 @@ public sealed interface PeerEvent {
    * unless the value is the initial one, so that the information survives the deletion of older
    * events.
    *
-   * @param journalLoss identifies the last loss of writes that the journal had detected when this
-   *     event was written, or 0 if it had detected no loss. If the journal reports a different
-   *     value during recovery, it has lost writes again, and the peer is incomplete
+   * @param journalLoss a number that the journal changes whenever it detects that it has lost
+   *     acknowledged writes, as it was when this event was written. It is 0 if the journal had
+   *     detected no loss. If the journal reports a different value during recovery, it has lost
+   *     writes again, and the peer is incomplete
    */
   record Completeness(boolean isComplete, long journalLoss) implements PeerEvent {
     /** The value that applies to a journal that contains no {@code Completeness} event. */

@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Collects the {@link PeerEvent}s of a peer and sends them in batches to its persistence actor
- * ({@link PeerPersistence}). Only one write is in progress at a time, and the events that arrive
- * meanwhile are combined into the next write.
+ * Collects the {@link PeerEvent}s of a peer, such as a vote or an append to its log, and sends them
+ * to its persistence actor ({@link PeerPersistence}). Only one write is in progress at a time, and
+ * the events that arrive meanwhile are combined into the next write.
  *
  * <p>An event is <em>staged</em> while it waits for its write, and <em>durable</em> once the
  * persistence actor has confirmed that write. Events are numbered from 1 each time the peer starts.
@@ -50,8 +50,8 @@ public final class PeerEventWriter {
   /**
    * Creates a writer for a peer that has recovered its journal.
    *
-   * @param maxWriteBytes the maximum size of the log entries in one write. A single batch of
-   *     entries that exceeds this size is written alone
+   * @param maxWriteBytes the maximum size of the log entries in one write. A single event whose
+   *     entries exceed this size is written alone
    * @param recoveredIndex the last index of the log on disk
    * @param nanoTime a monotonic clock, in nanoseconds
    */
@@ -100,12 +100,13 @@ public final class PeerEventWriter {
   }
 
   /**
-   * Returns the approximate memory, in bytes, of all events that are not durable yet.
+   * Returns the approximate memory, in bytes, of the log entries in all events that are not durable
+   * yet.
    *
-   * <p>Events that are being written are counted three times, because they are in memory as a
-   * batch, in serialized form, and as the journal's record. Staged events usually share their
-   * batches with the in-memory log. They are still counted, because compaction may remove a batch
-   * from the log before the batch is written.
+   * <p>Entries that are being written are counted three times, because they are in memory in the
+   * event, in the serialized event, and in the journal's record. A staged event usually shares the
+   * bytes of its entries with the in-memory log. They are still counted, because compaction may
+   * remove the entries from the log before they are written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;

@@ -90,8 +90,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    * Sets which log entries the journal retains even though a snapshot includes them. Retained
    * entries let a leader bring a follower up to date without sending it a snapshot.
    *
-   * @param after the index after which some peer may be missing entries. Those entries are retained
-   *     up to a total size of {@code keepBytes}
+   * @param after only the entries after this index are retained, up to a total size of {@code
+   *     keepBytes}. Normally, this is an index up to which all peers have stored the log
    * @param pinnedAfter the index after which a follower that is catching up from a snapshot needs
    *     the entries, or empty if no follower needs such entries
    * @param pinBytes the number of bytes by which the entries after {@code pinnedAfter} may exceed
@@ -286,10 +286,12 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     /**
      * Adds the peer's current {@code Completeness} event to a write that contains {@code
      * PeerCreated} or {@code Compacted}. The added event records whether the journal contains
-     * everything that the peer has acknowledged. A replay must find it even if nothing before this
-     * write is in the journal: {@code PeerCreated} is the first event, and the events before {@code
-     * Compacted} are eventually deleted. {@code Completeness.INITIAL} is not written, because a
-     * replay assumes that value by default.
+     * everything that the peer has acknowledged.
+     *
+     * <p>A replay cannot rely on finding that information before such a write. {@code PeerCreated}
+     * is the first event of a journal, so nothing precedes it. {@code Compacted} records a
+     * snapshot, and the events before it are eventually deleted. {@code Completeness.INITIAL} is
+     * not written, because a replay assumes that value by default.
      */
     private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
       var completeness = state.completeness();

@@ -123,10 +123,10 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
-      // Use CLOCK entries rather than NO_OP entries. Commands that release 0.3.0 of this library
-      // accepted are applied by the rules of that release until the next NO_OP entry (see
-      // LogEntry.Kind.LEGACY_NO_OP). An additional NO_OP would switch to the current rules too
-      // early, and could change the outcome of those commands.
+      // Use CLOCK entries rather than NO_OP entries. The log may contain commands from release
+      // 0.3.0 of this library, which must be applied by the rules of that release. The next NO_OP
+      // entry switches to the current rules (see LogEntry.Kind.LEGACY_NO_OP). An additional NO_OP
+      // would switch too early, and could change the outcome of those commands.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));
@@ -219,8 +219,8 @@ public final class RecoveredState {
    * Returns the recovered state, including the log entries, as a message for the peer. May be
    * called only once.
    *
-   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
-   *     has detected no loss
+   * @param journalLoss a number that identifies the last loss of acknowledged writes that the
+   *     journal has detected, or 0 if it has detected no loss
    */
   public Recovered toRecovered(long journalLoss) {
     if (replayedEntries == null) {

@@ -63,7 +63,9 @@ final class RetainedLog {
 
   /**
    * The index up to which entries are <em>released</em>, which means that they are no longer read
-   * from the journal for followers. This index may be after the base.
+   * from the journal for followers. Normally, {@link #trim} advances this index, at most to the
+   * base. A {@code SKIP} entry or a {@code GroupForced} event releases all earlier entries at once.
+   * This index, and with it the floor, can then be after the base, unlike in the diagram above.
    */
   private LogIndex released = LogIndex.ZERO;
 
@@ -78,7 +80,7 @@ final class RetainedLog {
 
   /**
    * The sequence number of the last {@code Compacted} event. Entries that are appended after that
-   * event start a new block.
+   * event start a new block, so that the older blocks can be released without them.
    */
   private long lastCompaction;
 
@@ -195,9 +197,12 @@ final class RetainedLog {
   }
 
   /**
-   * Releases the oldest blocks, but no entry after the base, so that their events can be deleted. A
-   * block is released if no follower needs it, if the retained entries exceed their size limit, or
-   * if {@link #discarded} covers it.
+   * Releases the oldest blocks so that their journal events can be deleted. This method releases no
+   * entry after the base. A block is released if no follower needs it, if {@link #discarded} covers
+   * it, or if the retained entries exceed {@code keepBytes}.
+   *
+   * <p>The limit is higher by {@code needed.pinBytes()} for a block with <em>pinned</em> entries,
+   * which a follower needs after the snapshot from which it is catching up.
    */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();

@@ -15,9 +15,11 @@ import java.util.function.BiFunction;
  * group keeps on behalf of its state machine, such as the time, the timers and the version of the
  * state machine. {@link SnapshotContent} embeds it in the header of each snapshot.
  *
- * <p>In the layout below, the number after a field's name is its size in bytes. The fields {@code
- * restored-at}, {@code last-published} and {@code started-at} are log indexes. Times are in
- * milliseconds. {@link RuntimeState} and {@link Timer} describe the fields.
+ * <p>In the layout below, the number after a field's name is its size in bytes. Three fields are
+ * log indexes: {@code restored-at} (the last restore or loss-of-quorum recovery), {@code
+ * last-published} (the last command that published values to subscribers) and {@code started-at}
+ * (the start of the timer). Times are in milliseconds, and {@code session-time} is the total time
+ * for which the group has had a leader. {@link RuntimeState} and {@link Timer} describe the fields.
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8

@@ -23,10 +23,11 @@ import java.util.Optional;
  * state machine's own state follows the header.
  *
  * <pre>
- *   version   1 byte
+ *   version   1 byte   the version of this format
  *   size      4 bytes  the size of the session table in bytes
  *   sessions           the encoded session table
- *   runtime            time, timers and version, as {@link RuntimeStateFormat} writes them
+ *   runtime            the group's replicated clock, its timers and the state machine's
+ *                      version, as {@link RuntimeStateFormat} writes them
  *   state              as the application's SnapshotFormat writes it
  * </pre>
  */

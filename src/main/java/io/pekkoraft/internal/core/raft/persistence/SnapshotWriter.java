@@ -84,8 +84,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    *
    * @param deletesOthers whether to delete all other snapshots after a successful load. False if
    *     the journal may have lost its most recent events, because those events may have referred to
-   *     a newer snapshot. The operator's command {@code recover --new-group}, which lets a group
-   *     continue from one surviving peer, can still use that snapshot
+   *     a newer snapshot. The newer snapshot is kept for the operator's command {@code recover
+   *     --new-group}, which lets a group continue from one surviving peer
    */
   public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 
@@ -288,8 +288,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
       reportIfCausedByState(id.position().index(), RoundTrip.notReadable(written, e));
-      // Delete the unreadable snapshot, which has not been added to newSnapshots. The file is kept
-      // only if the peer still needs an earlier snapshot that has the same id.
+      // Delete the unreadable snapshot, which has not been added to newSnapshots. The file stays if
+      // the peer already had a snapshot with the same id (log position and checksum) and still
+      // needs it, because the id determines the file name and both snapshots are therefore the same
+      // file.
       deleteUnneeded();
       throw new SnapshotException(
           "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);

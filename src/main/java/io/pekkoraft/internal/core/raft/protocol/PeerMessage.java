@@ -67,9 +67,10 @@ public sealed interface PeerMessage extends RaftMessage {
    * Asks whether the group that the sender is configured for already exists. The sender does not
    * belong to a group yet, and its log is empty.
    *
-   * @param founders the initial configuration of the group that the sender would bootstrap, with
-   *     the incarnations of the founding members that have reported an empty disk; {@link
-   *     Configuration#NONE} if the sender is waiting to be added to an existing group
+   * @param founders the initial configuration of the group that the sender would bootstrap; {@link
+   *     Configuration#NONE} if the sender is waiting to be added to an existing group. The
+   *     configuration contains the sender's incarnation, and the incarnations that the sender has
+   *     learned from the {@code DiscoverGroup} messages of other founding members
    * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code
    *     DiscoverGroup} from the receiver
    * @param highestNumberOfDeletedGroup if a group with the same name was deleted on the sender's
@@ -107,11 +108,13 @@ public sealed interface PeerMessage extends RaftMessage {
    * Informs the receiver that the group knows it under an incarnation other than its current
    * incarnation. The receiver's replies therefore do not count toward a quorum.
    *
-   * @param version the log index from which the sender's configuration applies. The receiver
-   *     ignores the message unless this configuration is newer than its own, because the receiver
-   *     may have been removed and added again since then. There is one exception: if the receiver's
-   *     configuration is an uncommitted entry of an earlier term, which may still be overwritten,
-   *     the receiver accepts the message from the current leader
+   * <p>The receiver ignores the message unless the sender's configuration is newer than its own. An
+   * older configuration proves nothing, because the receiver may have been removed and added again
+   * in a later one. There is one exception. If the receiver's configuration is an uncommitted entry
+   * of an earlier term, that entry may still be overwritten. The receiver then accepts the message
+   * from the current leader, regardless of {@code version}.
+   *
+   * @param version the log index from which the sender's configuration applies
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
    *     sender
    */
@@ -238,8 +241,10 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * The leader's report that all peers have stored the log up to and including {@code through}.
-   * After a snapshot, the receiver no longer needs to retain these entries for other peers.
+   * The leader's report that all peers have stored the log up to and including {@code through}. A
+   * peer retains entries even after its snapshot includes them, because a lagging peer may still
+   * need them. After this message, the receiver may discard the entries up to {@code through} once
+   * its snapshot includes them.
    */
   record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
 

@@ -25,19 +25,19 @@ public interface PeerNetwork {
   default void setGroupId(GroupId groupId) {}
 
   /**
-   * Returns the id of a former group with the same name that was deleted on this founding member's
-   * node, but that other nodes may still be running. A founding member is one of the peers with
-   * which a group is first started. Returns {@link GroupId#NONE} if there is no such group.
+   * Returns the id of a former group with the same name that was deleted on this node, but that
+   * other nodes may still be running. Returns {@link GroupId#NONE} if there is no such group, or if
+   * this peer is not a founding member (one of the peers with which a group is first started).
    */
   default GroupId deletedGroup() {
     return GroupId.NONE;
   }
 
   /**
-   * Returns the highest term or index that this founding member's node had stored for a deleted
-   * group with the same name, or empty if no such group was deleted on this node. The new group
-   * must start above this number, because applications use terms and indexes as fencing tokens,
-   * which must keep increasing (see {@code NewStart}).
+   * Returns the highest term or index that this node had stored for a deleted group with the same
+   * name. The new group must start above this number, because applications use terms and indexes as
+   * fencing tokens, which must keep increasing (see {@code NewStart}). Returns empty if no such
+   * group was deleted on this node, or if this peer is not a founding member.
    */
   default Optional<Long> highestNumberOfDeletedGroup() {
     return Optional.empty();

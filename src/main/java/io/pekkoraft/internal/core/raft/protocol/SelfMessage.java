@@ -54,9 +54,9 @@ public sealed interface SelfMessage extends RaftMessage
   record GetLeadership(ActorRef<LeadershipPeriod> replyTo) implements SelfMessage {}
 
   /**
-   * Reports that the leader's actor called {@code name} has failed while it was running for the
-   * peer in {@code term}. A leader's actor is an actor of the application that runs on a node while
-   * that node's peer is the leader.
+   * Reports that an actor of the application has failed while this peer was the leader in {@code
+   * term}. The actor, which is called {@code name}, is one that runs on a node only while that
+   * node's peer is the leader.
    *
    * @param lastSuccess the latest term in which the actor ran on this node for long enough to count
    *     as healthy, or completed its work; {@link Term#ZERO} if that has never happened
@@ -137,6 +137,10 @@ public sealed interface SelfMessage extends RaftMessage
    * The state that the peer has recovered from its journal. The peer's persistence actor (see
    * {@code PeerPersistence}) sends this message once, before any {@link Stored}.
    *
+   * <p>Applications use terms and log indexes as fencing tokens. A group that replaces an earlier
+   * group, for example after the loss of a quorum, must therefore start above all terms and indexes
+   * of that group. {@code newStart} requests this jump.
+   *
    * @param leaseNanos the longest time, in nanoseconds, for which this peer may still be bound by a
    *     promise to a leader not to help elect another leader (thesis §6.4.1)
    * @param base the position before {@code entries}
@@ -144,10 +148,10 @@ public sealed interface SelfMessage extends RaftMessage
    * @param isComplete false if the journal may be missing something that the peer has acknowledged
    * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
    *     has detected no loss; see {@code PeerEvent.Completeness}
-   * @param newStart the index at which the group must continue, for example after a recovery from
-   *     the loss of a quorum, or empty for a normal restart. If present, the peer replaces its
-   *     whole log with a snapshot at this index before it serves requests; see {@code
-   *     PeerEvent.NewStartDue}
+   * @param newStart the number to which both the peer's term and its log index must jump, or empty
+   *     for a normal restart. If present, the peer applies its whole log before it serves requests.
+   *     It then replaces the log with a snapshot of the resulting state, which has this number as
+   *     its term and index; see {@code LogRenewal}
    */
   record Recovered(
       Term term,
@@ -186,8 +190,9 @@ public sealed interface SelfMessage extends RaftMessage
     }
 
     /**
-     * Returns the greater of the peer's term and its last log index. If {@code newStart} is
-     * present, that index is used in place of the last log index.
+     * Returns the greater of the peer's term and its last log index. A group that replaces this
+     * group uses one number as both its first term and its first index, and that number must exceed
+     * the result. If {@code newStart} is present, it is used in place of the last log index.
      */
     public long highestNumber() {
       var lastIndex = base.index().plus(entries.size());
@@ -195,8 +200,11 @@ public sealed interface SelfMessage extends RaftMessage
     }
 
     /**
-     * Returns a copy of this state with the identity and start index that the peer has after
-     * joining a group.
+     * Returns a copy of this state for a peer that has just joined a group.
+     *
+     * @param joined the peer's identity in that group
+     * @param newStart the group's first term and index, if the peer is one of the group's initial
+     *     peers and the group does not start at index 1; otherwise empty
      */
     public Recovered with(PeerIdentity joined, Optional<LogIndex> newStart) {
       return new Recovered(
@@ -219,14 +227,18 @@ public sealed interface SelfMessage extends RaftMessage
    */
   record Stored(long eventNumber) implements SelfMessage {}
 
-  /** The result of reading entries from the journal for a follower. */
+  /**
+   * The result of reading entries from the journal. A leader reads them for a follower that needs
+   * entries that are no longer in the leader's memory.
+   */
   sealed interface JournalRead extends SelfMessage {
     /** Returns the number of the read request that this result answers. */
     long number();
   }
 
   /**
-   * The entries that were read from the journal: the requested entry and its neighbors.
+   * A range of consecutive entries that was read from the journal, and that includes the requested
+   * entry.
    *
    * @param previous the position before the first of {@code entries}
    */

@@ -132,8 +132,8 @@ final class Follower extends Role {
   /**
    * Reports to the leader how much of the log this follower has stored. The leader counts the reply
    * toward a quorum, so a reply never covers entries that are not durable (thesis §10.2.1). The
-   * reply normally waits for the disk. The first request of a heartbeat round can also receive an
-   * earlier reply, which covers only the entries that are already durable.
+   * reply normally waits for the disk. The first request of a heartbeat round may also be answered
+   * immediately, with a reply that covers only the entries that are already durable.
    */
   private void acknowledge(AppendEntries request) {
     var isFullyAnswered = answerHeartbeatRound(request);
@@ -243,7 +243,9 @@ final class Follower extends Role {
 
   /**
    * Returns true if this peer has no leader and may start an election, but could not serve clients
-   * if it won, and so would only become an {@link InterimLeader}.
+   * if it won, for example because its state machine's code is outdated. Such a peer would only
+   * become an {@link InterimLeader}, which replicates its log and then transfers the leadership to
+   * another peer.
    */
   boolean mayBeInterimLeader() {
     return leader.isEmpty() && !mayHaveActiveLeader() && mayCampaign() && !shouldCampaign();

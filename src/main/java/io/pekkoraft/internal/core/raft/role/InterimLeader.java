@@ -18,7 +18,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * The role of a peer that has won an election but cannot serve as the leader, for example because
- * it has lost its snapshot or has an outdated state machine. This role is not in the Raft paper.
+ * it has lost its snapshot or runs an outdated version of the state machine's code. This role is
+ * not in the Raft paper.
  *
  * <p>The role is needed when such a peer has a more up-to-date log than all peers that can serve.
  * The peer cannot vote for any of them (§5.4.1), so the group might otherwise be unable to elect a

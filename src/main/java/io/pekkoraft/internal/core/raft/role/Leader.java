@@ -305,10 +305,10 @@ final class Leader extends Role {
    * Handles a follower's progress in receiving a snapshot, and checks whether the peers that are
    * about to become voters are catching up in time (see {@code CatchUpMonitor}).
    *
-   * <p>That check limits how often a snapshot transfer to such a peer may restart, and detects a
-   * restart only as a drop in the received fraction of the snapshot. The check therefore runs here
-   * as well as on heartbeats. If a transfer failed and regained its previous progress between two
-   * heartbeats, a check on heartbeats alone would miss the drop.
+   * <p>That check limits how often a snapshot transfer to such a peer may restart. It recognizes a
+   * restart only by a drop in the received fraction of the snapshot. A transfer can restart and
+   * regain its previous progress between two heartbeats, so the check runs on each reply as well as
+   * on heartbeats.
    */
   private void onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.onInstallSnapshotReply(reply);
@@ -317,8 +317,8 @@ final class Leader extends Role {
 
   /**
    * Handles the result of taking a snapshot. A busy leader may defer the entries for its slower
-   * followers until the next heartbeat (see {@code QuorumFirst}). Such entries are sent first,
-   * because the snapshot may discard them from memory.
+   * followers until the next heartbeat (see {@code QuorumFirst}). This method sends such entries
+   * before it handles the result, because the new snapshot may discard them from memory.
    */
   private void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
     replicator.sendDeferred();

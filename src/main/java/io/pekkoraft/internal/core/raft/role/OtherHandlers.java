@@ -117,9 +117,10 @@ final class OtherHandlers {
 
   private void renewSnapshot(Role role) {
     if (role.name() == RaftStatus.Role.FOLLOWER) {
-      // The journal retains applied entries in case this peer becomes the leader and another peer
-      // is missing them. Stop retaining them, so that the old journal records, which may be corrupt
-      // (see RenewSnapshot), can be deleted. The current leader retains those entries as well.
+      // A background check has found corruption, possibly in old journal records. The journal
+      // retains applied entries in case this peer becomes the leader and another peer is missing
+      // them. Stop retaining them, so that the old records can be deleted after the new snapshot. A
+      // follower can afford this, because the current leader retains those entries too.
       peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     }
     peer.snapshots().renew();

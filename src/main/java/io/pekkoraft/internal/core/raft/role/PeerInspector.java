@@ -140,8 +140,8 @@ record PeerInspector(
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
-    // A timer of the state machine fails if its command fails. Only the leader reports such timers,
-    // because all peers would report the same failures.
+    // When a timer of the state machine fires, every peer applies the timer's command, which may
+    // fail. Only the leader reports such failures, because all peers would report the same ones.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }

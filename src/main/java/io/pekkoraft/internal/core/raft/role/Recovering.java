@@ -60,9 +60,9 @@ import org.apache.pekko.pattern.StatusReply;
  * <ul>
  *   <li>A peer that does not belong to a group yet bootstraps a new group or joins an existing
  *       group ({@link GroupFormation}).
- *   <li>If the journal requires the group to continue at a new, higher index (a <em>new
- *       start</em>), for example after a recovery from the loss of a quorum, the peer replaces its
- *       log with a snapshot at that index ({@link LogRenewal}).
+ *   <li>The journal may record that the group must continue at a new, higher index (a <em>new
+ *       start</em>), for example after a recovery from the loss of a quorum. The peer then replaces
+ *       its log with a snapshot at that index ({@link LogRenewal}).
  * </ul>
  */
 public final class Recovering extends AbstractBehavior<RaftMessage> {
@@ -224,11 +224,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      // Fail if this peer cannot load its snapshot and is the group's only voter. The peer keeps
-      // running in two cases: if its journal may also have lost acknowledged writes, or if the
-      // snapshot needs a different version of the state machine. In the second case, only another
-      // release of the application can load the snapshot, and the running peer reports that to
-      // clients.
+      // Fail if this peer cannot load its snapshot and is the group's only voter. There are two
+      // exceptions. If the journal may have lost acknowledged writes, the peer cannot be sure that
+      // it is the only voter, because those writes may have added voters. If the snapshot needs a
+      // different version of the state machine, only another release of the application can load
+      // it, and the peer keeps running to report that to clients.
       if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {

@@ -259,9 +259,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    */
   private boolean isDisruptive(RequestVote request) {
     // A request of a newer term would depose the leader. A request of the current term is harmless
-    // if this term already has a known leader. If it has none, this peer may still be bound by a
-    // lease that it promised to the leader of an earlier term, and its vote could help to replace
-    // that leader.
+    // if this peer already knows the leader of that term. If this peer knows no such leader, it may
+    // still be bound by a lease that it promised to the leader of an earlier term, and its vote
+    // could help to replace that leader.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     return mayDepose && mayHaveActiveLeader() && !request.transfer();
   }

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deserializes the application's values, such as commands and events. It returns the same results
- * and throws the same errors as Pekko Serialization, but is faster for values that are serialized
+ * and throws the same errors as Pekko Serialization, with one exception: it can also read
+ * PCollections types from the {@code jackson-cbor} data of {@code CborSerializable} classes (see
+ * {@link CborValueSerializer#deserialize}). It is faster than Pekko for values that are serialized
  * with Jackson. There is one instance for each actor system. Thread-safe.
  *
  * <p>For each value, Pekko's Jackson serializers look up the value's class by name and check that
@@ -104,10 +106,13 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Performs the same check as {@link #requireReadable}, but uses plain Pekko Serialization, as
-   * version 0.3.0 of this library did. When a peer replays a log entry that a leader of that
-   * version accepted, it uses this check for the commands of the timers that the entry starts,
-   * because the entry must have its original outcome.
+   * Performs the same check as {@link #requireReadable}, but exactly as version 0.3.0 of this
+   * library did: with plain Pekko Serialization, and so without the added support for PCollections.
+   *
+   * <p>A peer needs this variant when it replays a log entry that a leader of that version
+   * accepted. Applying the entry may start a timer, whose command (to be applied later) has to pass
+   * this check. A check that failed originally must fail again, or the replay would produce a
+   * different state.
    */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {

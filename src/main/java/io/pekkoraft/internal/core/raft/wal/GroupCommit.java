@@ -218,8 +218,9 @@ final class GroupCommit implements AutoCloseable {
 
   /**
    * Commits the waiting writes on the current thread of the {@code writer} executor, provided that
-   * its pool can replace a thread that blocks on a stalled disk. Otherwise this commit and all
-   * later commits run on {@code slowWriter}.
+   * its pool can replace a thread that blocks on a stalled disk. Such a pool is recognized by its
+   * threads having their own {@code BlockContext}. With any other pool, this commit and all later
+   * commits run on {@code slowWriter}.
    */
   private void commitOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();

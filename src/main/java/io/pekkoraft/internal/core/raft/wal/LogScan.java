@@ -24,8 +24,8 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>If the bytes are after the recorded end of the newest segment and no valid batch follows,
- *       they are an <em>interrupted write</em> or old data in a file that previously held an
- *       earlier segment. They are ignored.
+ *       they are ignored. They are either an <em>interrupted write</em> or old data, because the
+ *       log reuses the files of earlier segments.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
  *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
  *       journal can still be opened, unless no valid segment is left, and records the loss.

@@ -189,8 +189,8 @@ final class ReopeningWal implements AutoCloseable {
     synchronized (this) {
       closed = true;
       lastWal = current;
-      // Abort the replays that are still reading from the failed WAL, because the task that reopens
-      // the WAL waits for them before it closes the failed instance.
+      // Abort the replays (reads of the stored records) that still use the failed WAL, because the
+      // task that reopens the WAL waits for them before it closes the failed instance.
       failedWal.ifPresent(Wal::abortReplays);
     }
     try {

@@ -88,10 +88,11 @@ final class SegmentFiles {
     var newest = file(directory, manifest.newest().number());
     for (Path file : list(directory)) {
       if (file.compareTo(newest) > 0) {
-        // Delete a file that is newer than all segments in the manifest, instead of making it a
-        // spare. A spare is renamed, and its header is overwritten when it is reused. A power
-        // failure could undo the renaming and leave the header partially written. LogScan would
-        // then find a newer segment without a valid header, and would refuse to open the log.
+        // Delete a file that is newer than all segments in the manifest, instead of renaming it to
+        // a spare. Reusing the spare would overwrite its header. A power failure at that moment
+        // could leave the header partially written, and also restore the file's old segment name.
+        // LogScan would then find a newer segment without a valid header, and would refuse to open
+        // the log.
         Files.delete(file);
       } else if (!listed.contains(file)) {
         remove(file);

@@ -125,11 +125,11 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Returns the file offset up to which the last batch is padded with zeros: the end of the file
-   * system block in which the batch ends, unless the file ends earlier. The padding avoids partial
-   * writes of a block. Before the operating system overwrites only part of a block that is not
-   * cached, it reads that block from disk. This read would delay most writes to a file that is
-   * reused from an earlier segment (see {@link SegmentFiles}).
+   * Returns the file offset up to which the batch that is being appended is padded with zeros: the
+   * end of the file system block in which the batch ends, unless the file ends earlier. The padding
+   * avoids partial writes of a block. Before the operating system overwrites only part of a block
+   * that is not cached, it reads that block from disk. This read would delay most writes to a file
+   * that is reused from an earlier segment (see {@link SegmentFiles}).
    */
   private long paddedEnd() {
     long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;

@@ -22,9 +22,9 @@ import java.util.List;
  * only the copy is needed.
  *
  * <p>A segment without needed records is removed only when a new segment is started. At that point,
- * the deletion records and copies that made its records unneeded are themselves in sealed segments,
- * and cannot be lost with the end of the newest segment. After such a loss, a persistence id may
- * lack its latest writes, but no event is missing between its remaining events.
+ * the deletion records and copies that made its records unneeded are themselves in sealed segments.
+ * They therefore survive if the disk loses the end of the newest segment. After such a loss, a
+ * persistence id may lack its latest writes, but no event is missing between its remaining events.
  *
  * <p>Only one thread at a time may append or start a segment. Other threads may read and call
  * {@link #recordEnd} concurrently. The monitor of this object guards changes to the manifest.
@@ -151,11 +151,13 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Returns true if the log's files, including the spare files (files of removed segments that are
-   * kept for reuse), occupy more than twice the size of the needed records plus 11 segments. These
-   * 11 segments are the 8 spare files that {@link SegmentFiles} may keep and the 3 segments that
-   * {@link SegmentCleaning#reclaimableBytes} allows for. Repeated calls of {@link #startSegment}
-   * reclaim the excess space.
+   * Returns true if the log's files occupy more than {@code 2 * neededBytes + 11 * segmentBytes},
+   * where {@code neededBytes} is the size of all needed records. Repeated calls of {@link
+   * #startSegment} reclaim the excess space.
+   *
+   * <p>Of the 11 segments, 8 are the spare files (files of removed segments) that {@link
+   * SegmentFiles} may keep for reuse. The other 3 are the newest segment, a segment with copied
+   * records, and one segment of excess that {@link SegmentCleaning} tolerates.
    */
   synchronized boolean isOversized() {
     return cleaning.reclaimableBytes(segments.all()) > files.roomForSpares();

@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The write-ahead log (WAL) behind the embedded journal, {@link EmbeddedJournal}. It stores the
- * events of all persistent actors of one actor system that use the journal in one local directory.
- * {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to files called
- * segments, and {@link EventIndex} locates the events for a replay. After an I/O failure, an
- * instance rejects all writes, and {@link ReopeningWal} replaces it.
+ * The write-ahead log (WAL) behind the embedded journal, {@link EmbeddedJournal}. All persistent
+ * actors of an actor system that use this journal share one WAL, which stores their events in a
+ * local directory. {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to
+ * files called segments, and {@link EventIndex} locates the events for a replay. After an I/O
+ * failure, an instance rejects all writes, and {@link ReopeningWal} replaces it.
  *
  * <p>The sequence numbers of a persistence id have no gaps and no duplicates. A write that would
  * cause a gap or a duplicate is rejected, and a replay that finds a gap fails.
@@ -68,9 +68,9 @@ final class Wal implements AutoCloseable {
    * @param onFailure called once, when the journal fails. All writes fail from then on
    * @throws WalException.NotOpened if another process or actor system has the directory open, or
    *     its files cannot be read or written
-   * @throws WalException.Damaged if acknowledged writes are missing. As an exception, if {@code
-   *     failed} is empty and only the most recent writes are missing, the WAL opens and records the
-   *     loss (see {@link #lastLoss})
+   * @throws WalException.Damaged if acknowledged writes are missing. However, if {@code failed} is
+   *     empty and only the most recent writes are missing, the WAL opens and records the loss (see
+   *     {@link #lastLoss})
    */
   static Wal open(
       WalSettings settings,

@@ -135,10 +135,10 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Creates the executor that writes and syncs the log while the disk is slow (see {@link
-   * WalExecutors}). It has a single thread that exits when it is idle. A shared pool for blocking
-   * I/O is not used, because the writes might have to wait there for the reading and writing of
-   * Raft snapshots.
+   * Creates the executor that writes and syncs the log while the disk is slow. While the disk is
+   * fast, the journal plugin's dispatcher does that work (see {@link WalExecutors}). This executor
+   * has a single thread that exits when it is idle. A shared pool for blocking I/O is not used,
+   * because the writes might have to wait there for the reading and writing of Raft snapshots.
    */
   private static Executor writerThread(ExtendedActorSystem system) {
     return new ThreadPoolExecutor(
@@ -254,9 +254,9 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Returns the space of deleted events to the file system now, instead of keeping it for later
-   * writes. This method copies the remaining records out of a segment file only if they fill less
-   * than half of the file, so it copies fewer bytes than it frees. This method blocks.
+   * Releases the disk space of deleted events now, instead of keeping it for later writes. This
+   * method copies the remaining records out of a segment file only if they fill less than half of
+   * the file, so it copies fewer bytes than it frees. This method blocks.
    */
   public static void freeSpace(ClassicActorSystemProvider system) {
     ifUsed(system).ifPresent(wal -> wal.scrub().freeSpace());

@@ -21,9 +21,9 @@ import java.util.Optional;
  *     its recorded end, because the manifest is not updated on every write
  * @param lastLoss a random number that changes whenever the journal finds acknowledged writes
  *     missing from the end of its log, or 0 if that has never happened
- * @param acceptedLoss the last value of {@code lastLoss} that an operator has accepted. While the
- *     two values differ, the recovery of persistent actors fails. Raft peers are exempt, because
- *     they check {@code lastLoss} themselves
+ * @param acceptedLoss the value that {@code lastLoss} had when an operator last agreed to continue
+ *     without the missing writes. While the two values differ, the recovery of persistent actors
+ *     fails. Raft peers are exempt, because they check {@code lastLoss} themselves
  */
 record WalManifest(
     int format, long journalId, List<Extent> segments, long lastLoss, long acceptedLoss) {

@@ -36,7 +36,8 @@ public interface WalMetrics {
 
   /**
    * Called when a batch of writes has failed, for example because the disk is full. This method is
-   * not called for a write that the journal merely rejects.
+   * not called when the journal rejects a write without trying to store it, for example because of
+   * a duplicate sequence number.
    */
   default void failed() {}
 

@@ -75,8 +75,9 @@ final class NodeLiveness {
     var sentAt = pong.sentAt();
     var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // Ignore a round-trip time above half of maxUnreachableAfterNanos, because the node may have
-    // been paused or disconnected rather than slow. Such a time must not extend the timeout.
+    // Ignore a round-trip time that, when doubled, exceeds maxUnreachableAfterNanos. The node may
+    // have been paused or disconnected rather than slow, so such a time must not extend the
+    // timeout.
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       roundTripTimes.add(Duration.ofNanos(now - sentAt), now);
     }

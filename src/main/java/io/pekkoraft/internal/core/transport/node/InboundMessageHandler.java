@@ -35,19 +35,19 @@ import org.slf4j.LoggerFactory;
  * RaftNode} passes every received message to this class.
  *
  * <p>A message is dropped and counted if it does not come from the known address of its sender, or
- * if its receiver does not run on this node. The known addresses come from {@link PeerAddresses}.
+ * if its receiver does not run on this node. The known addresses come from {@link PeerAddresses},
+ * which mainly takes them from each group's {@code PeerLocator} (a map from peers to their nodes).
  * Two kinds of sender have restricted access:
  *
  * <ul>
  *   <li>A <em>discovered member</em> is a group member whose address {@link PeerDiscovery} has
- *       learned from another node of the group. A node that is known only in this way has no access
- *       to other groups, or to services other than the discovery of its own group.
+ *       learned from another node of the group. A node that is known only in this way may use its
+ *       own group and that group's discovery service. For other groups and services, it is treated
+ *       as a newcomer.
  *   <li>A <em>newcomer</em> is a node whose address is not known at all. With {@code
  *       pekko-raft.node.accept-newcomers} on, it may send pings, requests and announcements of its
  *       peers. Otherwise it may only call the services that accept newcomers.
  * </ul>
- *
- * Whatever a newcomer may send is also accepted from the node of a discovered member.
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);

@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>Discovery runs even while the application sends no requests. Otherwise an idle client that
  * knows only the nodes n1 to n3 could no longer find the group after n4 to n6 have replaced them.
  *
- * <p>A node reports only the members in the Raft configuration of its own peer. An address that a
- * node has merely announced, without being a member, is therefore not passed on to other nodes.
+ * <p>A node reports only the members in the Raft configuration of its own peer. It may also know
+ * the addresses of peers that are not members, but it does not pass those on.
  */
 final class PeerDiscovery implements NodeService {
   static final String SERVICE = "pekko-raft-members/1";
@@ -101,8 +101,8 @@ final class PeerDiscovery implements NodeService {
   }
 
   /**
-   * Sends the discovery requests that are due. This method is called once per ping interval, by one
-   * thread at a time.
+   * Sends the discovery requests that are due. The node calls this method on each tick of its
+   * failure detector, from one thread at a time.
    */
   void tick() {
     for (var left = Math.min(groups.size(), GROUPS_PER_TICK); left > 0; left--) {

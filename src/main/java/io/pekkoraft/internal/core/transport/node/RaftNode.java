@@ -153,9 +153,9 @@ public final class RaftNode implements Extension {
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
-            // Announce the shutdown only in this phase of the coordinated shutdown, after the
-            // previous phase has transferred the leadership of the groups that this node's peers
-            // lead. Other nodes treat this node as unreachable once they receive the announcement.
+            // Other nodes treat this node as unreachable once they receive the announcement of its
+            // shutdown. This task therefore runs one phase after the phase in which this node's
+            // peers transfer their leadership.
             ShutdownPhases.of(system).announceLeaving(),
             "pekko-raft-announce-leaving",
             this::leave);
@@ -299,8 +299,9 @@ public final class RaftNode implements Extension {
 
   /**
    * Fails the requests in flight to a node that has become unreachable, and replaces the connection
-   * to it. If a node has announced its shutdown, the requests fail only after the shutdown timeout,
-   * because the node may still answer them.
+   * to it. A node that has announced its shutdown also counts as unreachable, but may still answer
+   * the requests that it has received. The requests to such a node therefore fail only after the
+   * shutdown timeout.
    */
   private void onNodeEvent(NodeEvent event) {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
@@ -390,8 +391,10 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Returns true if a dedicated readiness check handles an unreachable quorum of the group. See
-   * {@link PeerLocator#checksQuorums}.
+   * Returns true if the group's locator has a readiness check of its own, which decides whether
+   * this node is ready while the group's quorum is unreachable. The node's general readiness and
+   * startup checks then ignore a peer of the group that cannot reach a quorum. See {@link
+   * PeerLocator#checksQuorums}.
    */
   public boolean locatorChecksQuorum(String group) {
     return peerAddresses.checksQuorum(group);
@@ -456,19 +459,22 @@ public final class RaftNode implements Extension {
   /**
    * Sends a client request to a peer on another node.
    *
-   * <p>If this node runs a peer of the group, the request carries the group's id, so that a peer of
-   * a different group with the same name rejects the request. Such a peer still answers {@code
-   * Explain}, the request for a peer's diagnostics, so that operators can find the
+   * <p>Groups that have the same name differ in their id, which is chosen when a group is
+   * bootstrapped. If this node runs a peer of the group, the request carries that id, so that a
+   * peer of a different group with the same name rejects the request. Such a peer still answers
+   * {@code Explain}, the request for a peer's diagnostics, so that operators can find the
    * misconfiguration.
+   *
+   * <p>If the node cannot be reached or restarts in the meantime, the future completes without
+   * waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a {@code
+   * StatusReply}, so the future then completes with an error reply. The replies to other messages
+   * cannot carry an error, so for those messages the future fails.
    *
    * @param request the request. Its {@code replyTo} is ignored, because the reply completes the
    *     returned future
    * @param timeout how long to wait for the reply; limited to one day
    * @return the peer's reply. The future fails with a {@link java.util.concurrent.TimeoutException}
-   *     after {@code timeout}. If the node cannot be reached or restarts in the meantime, a {@code
-   *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
-   *     message, the future fails without waiting for the timeout. Callbacks on the future must not
-   *     block
+   *     after {@code timeout}. Callbacks on the future must not block
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -487,8 +493,8 @@ public final class RaftNode implements Extension {
    * Sends a request to a service of another node.
    *
    * <p>Requests to the same node normally arrive in the order in which they were sent. The
-   * exception is a request that has already failed with an unknown outcome but is still in transit,
-   * which may arrive after later requests.
+   * exception is a request that has already failed, for example because the node seemed
+   * unreachable, but is still in transit. Such a request may arrive after later requests.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply or with an
    *     error. Timeouts and unreachable nodes are reported as for {@link #ask}

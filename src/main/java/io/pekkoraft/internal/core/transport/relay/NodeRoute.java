@@ -66,10 +66,12 @@ final class NodeRoute {
   private int directPongs;
 
   /**
-   * The barrier ping, or null if the route is not draining. While the route is draining, the pings
-   * through the relay are sent with a size of 1 instead of 0, so that they cannot overtake requests
-   * (see {@link NodeTransport#send}). A pong for the barrier ping or a later ping therefore shows
-   * that no relayed request is still in transit.
+   * The barrier ping, or null if the route is not draining. A pong for the barrier ping or a later
+   * ping shows that no relayed request is still in transit.
+   *
+   * <p>This holds only if the pings cannot overtake requests. The transport treats a message of
+   * size 0 as urgent and lets it overtake others (see {@link NodeTransport#send}). While the route
+   * is draining, the pings through the relay are therefore sent with a size of 1.
    */
   private @Nullable Ping barrier;
 

@@ -159,11 +159,13 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     /**
-     * Answers a relayed ping through the same relay, unless this node has not yet noticed that its
-     * direct link to the sender is broken. That is the case if its route to the sender is direct
-     * and has had no recent pong, but the failure detector still reports the sender as reachable. A
-     * pong would then cause the sender to send requests through the relay, while this node would
-     * still send its replies over the direct link, where they would be lost.
+     * Answers a relayed ping through the same relay.
+     *
+     * <p>No pong is sent while this node's direct link to the sender seems broken but is still in
+     * use. In that state, the route to the sender is direct and has had no recent pong, but the
+     * failure detector still reports the sender as reachable. An answer would make the sender send
+     * its requests through the relay, while this node would still send its replies over the direct
+     * link, where they would be lost.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());

@@ -212,8 +212,8 @@ public final class InboundRequests {
 
   /**
    * Deserializes a client request and passes it to the local peer to which it is addressed. The
-   * request is rejected if the local group is a different group with the same name, or if the
-   * requester has deleted the group.
+   * request is rejected if its group id shows that it is meant for a different group with the same
+   * name, or if the requester has deleted the group.
    *
    * @param onRequestType receives the class of the command or query before this method returns
    * @return the future reply, or empty if the peer does not run on this node

@@ -320,8 +320,8 @@ public final class TcpTransport implements NodeTransport {
   }
 
   /**
-   * Performs the TLS handshake, and sends the {@link HelloFrame} once the other node's session has
-   * been verified.
+   * Performs the TLS handshake, and sends the {@link HelloFrame} once the TLS session with the
+   * other node has been verified.
    */
   private void secure(
       Address node, Channel channel, NodeTls.Handshake handshake, OutboundConnection connection) {

@@ -178,7 +178,8 @@ final class JournalWrite {
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
         // Complete a large write on the plugin's executor. Pekko sends a separate reply for each
-        // event, and so many replies would block the completing thread, which also runs Raft peers.
+        // event. Sending that many replies would block the completing thread, which also runs Raft
+        // peers.
       } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }

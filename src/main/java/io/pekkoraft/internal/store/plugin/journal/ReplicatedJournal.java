@@ -90,7 +90,8 @@ final class ReplicatedJournal extends DirectJournal {
                             // Fail the deletion if the stored events do not reach toSequenceNr
                             // (apart from known gaps), for example because a restore from a backup
                             // has lost the latest events. An actor deletes events because a
-                            // snapshot replaces them, and that snapshot may have been lost too.
+                            // snapshot replaces them. If that snapshot was lost too, the actor
+                            // needs the remaining events to recover.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,

@@ -40,8 +40,8 @@ final class CurrentStates {
   /**
    * The offset of the last entry that the query delivered in offset order, or the query's start
    * offset before the first entry. The missed states are delivered with this offset instead of
-   * their own, because they are not delivered in offset order. A query that resumes from one of
-   * them therefore skips nothing.
+   * their own, because they are not delivered in offset order. A consumer that stores the offset of
+   * a missed state and later resumes from it therefore skips nothing.
    */
   private volatile long position;
 
@@ -68,8 +68,8 @@ final class CurrentStates {
 
   private Source<Entry, NotUsed> missed() {
     return changed()
-        // Ignore a state with revision 1, because it was created after the query started and so was
-        // not missed.
+        // These entries were written after the query started. A state with revision 1 therefore did
+        // not exist at the start, and was not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
         // Collect all ids before loading the first state, so that a slow consumer does not give

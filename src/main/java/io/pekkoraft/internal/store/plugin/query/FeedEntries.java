@@ -31,8 +31,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * Creates streams of the serialized entries of feeds. A feed is the sequence of entries that a
  * query reads, such as all events with one tag. It is ordered by offset, the position of a write in
  * the order of all writes to the event store. Each materialization of a stream opens its own {@link
- * FeedReader}. {@link FeedSources} builds on these streams: it deserializes the entries, and
- * translates between the application's names and the stored names.
+ * FeedReader}. {@link FeedSources} builds on these streams, and deserializes the entries.
  *
  * @param timeout the timeout for each request
  * @param isListed true if the readers are shown in the node's status. See {@link
@@ -116,16 +115,19 @@ record FeedEntries(
    * Returns a source with a single element: the offset after which a query that starts from a time
    * must read.
    *
-   * <p>The offsets of entries that were imported from another journal or store say nothing about
-   * their time. By default the result is therefore 0, and the query reads all imported entries and
-   * filters them by timestamp. However, if the feed has an entry that was written in this store
-   * before the start time, the imported entries, which are older still, cannot match. The result is
-   * then {@link TimeStart#after}, which skips them.
+   * <p>The offsets that this store assigns are derived from its clock, so the start time translates
+   * to an offset, {@link TimeStart#after}. That does not work for entries that were imported from
+   * another journal or event store, which have the lowest offsets. By default the result is
+   * therefore 0, and the query reads all imported entries and filters them by timestamp.
    *
-   * <p>The imported entries are never skipped if the store that exported them may have assigned
-   * offsets at or after the start time (see {@link TimeStart#mayPrecedeExport}). That store's clock
-   * may have been ahead, so its entries can have later timestamps than the entries that were
-   * written here.
+   * <p>However, if the feed has an entry that was written in this store before the start time, the
+   * imported entries are older still, and cannot match. The result is then the translated offset,
+   * so the query skips them.
+   *
+   * <p>There is one exception, in which the result remains 0: the entries came from another event
+   * store, and that store's clock had already reached the start time at its last write (see {@link
+   * TimeStart#mayPrecedeExport}). That clock may have been ahead, so the imported entries can have
+   * later timestamps than the entries that were written here.
    */
   Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();
@@ -149,11 +151,13 @@ record FeedEntries(
   /**
    * Returns the entries of a query like {@link #of}, and cooperates with the {@link QueryObserver}
    * if the stream has one. In that case the stream is the source of a projection, and it also
-   * includes the deleted events that are retained for projections.
+   * includes the deleted events that are retained for projections. If the store has discarded
+   * deleted events before the query could read them, the query reports this <em>gap</em> to the
+   * observer.
    *
-   * @param start the offset after which the query's results begin, which is passed to {@link
-   *     QueryObserver#reachesGap}. A query that starts from a time may read from an earlier offset,
-   *     and filter the entries
+   * @param start the offset after which the query's results begin, which is reported with a gap. It
+   *     can be higher than {@code query.after()}, because a query that starts from a time may read
+   *     earlier entries and filter them out
    */
   private Source<Entry, NotUsed> observed(FeedQuery query, long start) {
     return opening(

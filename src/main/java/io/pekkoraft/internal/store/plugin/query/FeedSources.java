@@ -53,9 +53,10 @@ public record FeedSources(PluginStore store) {
    * One value that was deserialized from a stored entry, with the offset that the query reports for
    * it.
    *
-   * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the next
-   *     value. It is false if an event adapter has split the event and this part has no offset of
-   *     its own (see {@link Offsets#ofPart}). A resumed query would deliver such a part again
+   * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the value
+   *     after this one. It is false if an event adapter has split the event and this part has no
+   *     offset of its own (see {@link Offsets#ofPart}). A resumed query would deliver such a part
+   *     again
    */
   public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
@@ -150,8 +151,8 @@ public record FeedSources(PluginStore store) {
                                     : List.of(),
                                 ExceptionCauses.unwrapped(failure))));
     if (store.hasAsyncSerializer()) { // Only asynchronous serializers need to read ahead.
-      // Keep a failure wrapped in its stage, because mapAsync would fail immediately and drop the
-      // earlier entries that are not ready yet.
+      // Keep a failure wrapped in its CompletionStage. If mapAsync saw the failure, it would fail
+      // the stream immediately and drop the earlier entries that are not ready yet.
       results =
           results.mapAsync(
               ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Selects the entries that one projection instance has to process, among the results of a query
- * such as {@code eventsBySlices}. The instances of a projection divide Pekko's slices among
- * themselves. An instance processes the entries of the slices that it owns, except for the entries
- * that a previous owner of a slice has already processed.
+ * Selects the entries (events or changes of durable states) that one projection instance has to
+ * process, among the results of a query such as {@code eventsBySlices}. The instances of a
+ * projection divide Pekko's slices among themselves. An instance processes the entries of the
+ * slices that it owns, except for the entries that a previous owner of a slice has already
+ * processed.
  *
  * <p>For example, if the instance has taken over slice 7 from an instance that had reached offset
  * 500, it receives only the entries of slice 7 above 500, even if its own offset is 400.

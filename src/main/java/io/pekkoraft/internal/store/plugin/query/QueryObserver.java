@@ -25,6 +25,11 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  * therefore adds this attribute to the stream. Pekko passes the attribute on to every query inside
  * the stream, and the queries call the methods of this interface. A query for the events of a
  * single persistence id calls only {@link #skipsUnreadable}.
+ *
+ * <p>A query reads <em>entries</em> from the store. An entry is an event or a change of a durable
+ * state in serialized form, or just a persistence id. The query converts the entries into the
+ * <em>elements</em> that it emits. An <em>offset</em> is the position of a write in the order of
+ * all writes to the event store.
  */
 public interface QueryObserver extends Attributes.Attribute {
   /**
@@ -46,10 +51,14 @@ public interface QueryObserver extends Attributes.Attribute {
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
-   * Returns an offset for each feed. The query omits the events of an entity if an operator deleted
-   * the whole entity (with the command {@code delete-entity} or {@code erase}) at or before that
-   * offset, and does not call {@link #reachesGap} for these events. The query reads nothing until
-   * the result is available.
+   * Returns, for each feed, the offset up to which the projection ignores deletions of whole
+   * entities. This is normally the offset of the store's latest write at the time when the
+   * projection first started to read the feed. The value 0 ignores no deletion.
+   *
+   * <p>If an operator deleted a whole entity (with the command {@code delete-entity} or {@code
+   * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
+   * #reachesGap} for them. A new projection thus never sees only the remainder of such an entity's
+   * events. The query reads nothing until the result is available.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 
@@ -83,7 +92,8 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /**
    * Called with each chunk of entries that a live query has read, before any entries are filtered
-   * out. An empty chunk signals that the query has reached its end.
+   * out. An empty chunk signals that the query has completed, which happens if {@link #follows} has
+   * replaced it with a finite query.
    */
   void hasRead(List<Entry> chunk);
 

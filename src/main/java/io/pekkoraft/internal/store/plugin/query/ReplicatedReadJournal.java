@@ -35,8 +35,8 @@ import scala.jdk.javaapi.OptionConverters;
 
 /**
  * The read journal of the event store, which implements Pekko's Java query interfaces. Each query
- * reads its entries through {@link FeedSources}. Deserialization and event adapters run inside the
- * query's stream.
+ * reads the stored events or persistence ids through {@link FeedSources}. Deserialization and event
+ * adapters run inside the query's stream.
  */
 final class ReplicatedReadJournal implements RaftReadJournal {
   private final ExtendedActorSystem system;

@@ -23,13 +23,15 @@ import java.util.concurrent.CompletionStage;
 /**
  * Translates the start time of a query into offsets, which are positions in the order of all writes
  * to the event store. It determines the offset after which the query has to read, and which of the
- * entries from there on belong to the result.
+ * entries from there on belong to the result. An offset that an event store assigns contains a
+ * time, which may be ahead of the actual time of the write.
  *
- * <p>Not all of those entries belong to the result, for two reasons. First, clocks may have been
- * set back, so that a higher offset can have an earlier time. Each event group (a Raft group that
- * stores a share of the entities) therefore reports the ranges of offsets that it assigned at or
- * after the start time. Second, the offsets of entries that were imported from another journal or
- * store say nothing about their time, so those entries are selected by their timestamps.
+ * <p>Not all entries that the query reads belong to the result, for two reasons. First, clocks may
+ * have been set back, so that a write with a higher offset can have an earlier timestamp. Each
+ * event group (a Raft group that stores a share of the entities) therefore reports the ranges of
+ * offsets that it assigned at or after the start time. Second, these ranges do not describe the
+ * entries that were imported from another journal or event store, so those entries are selected by
+ * their timestamps.
  *
  * @param ranges the reply of each event group that stores slices of the query's feed (the entries
  *     that it reads), by group number
@@ -37,9 +39,9 @@ import java.util.concurrent.CompletionStage;
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {
   /**
-   * The upper limit for the start time, in microseconds since 1970. It is far beyond the time of
-   * any offset, but low enough that adding the bias (the amount by which offsets run ahead of the
-   * clock) cannot overflow.
+   * The upper limit for the start time, in microseconds since 1970. It is far beyond the time in
+   * any offset. It is also low enough that a group can add the amount by which its offsets are
+   * ahead of the clock without an overflow.
    */
   private static final long MAX_MICROS = 1L << 60;
 
@@ -75,17 +77,19 @@ record TimeStart(
   }
 
   /**
-   * Returns the offset up to which the offsets were assigned by another journal, or by a store
-   * whose export was imported.
+   * Returns the last offset of the imported data. The offsets up to this one were assigned by the
+   * other journal or event store from which the data came.
    */
   long importedTo() {
     return ranges.values().stream().mapToLong(TimeRanges::importedTo).max().orElseThrow();
   }
 
   /**
-   * Returns true if this store has imported data from another event store, and the time in the last
-   * imported offset is not before the start time. The other store may then have been written to at
-   * or after the start time.
+   * Returns true if the data was imported from another event store, and that store may have been
+   * written to at or after the start time. This is judged by the time in the last imported offset.
+   *
+   * <p>Only the offsets of an event store contain a time. {@link Offsets#isImported} is false for
+   * them. It is true for the offsets of any other kind of journal, and if nothing was imported.
    */
   boolean mayPrecedeExport() {
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
@@ -128,12 +132,19 @@ record TimeStart(
   }
 
   /**
-   * Returns true if the query must skip this entry, provided that the query has not delivered any
-   * entry yet. This applies to an entry with a timestamp before the start time in two cases: the
-   * start time was in the future when the query started, or the difference is within the precision
-   * of the {@link TimeMark}s that map offsets to times. In all other cases the entry is delivered,
-   * even if its timestamp is much earlier than the start time, for example because a clock was set
-   * back.
+   * Returns true if the entry is from before the start time, and {@link #includes} has accepted it
+   * only because the ranges of offsets begin too early. That happens in two cases:
+   *
+   * <ul>
+   *   <li>The start time was in the future when the query started. All new offsets count as
+   *       included, even those that are assigned before the start time arrives.
+   *   <li>The {@link TimeMark}s that map offsets to times have a limited precision, so a range may
+   *       begin up to {@link TimeMark#PRECISION_MICROS} too early.
+   * </ul>
+   *
+   * Both cases concern the beginning of the result, so the query uses this check only until it has
+   * delivered its first entry. In any other case, an early timestamp may come from a wrong clock.
+   * The entry is then delivered, because a query should rather deliver too much than omit an entry.
    */
   boolean isTooEarly(Entry entry) {
     var early = millis - entry.timestamp();

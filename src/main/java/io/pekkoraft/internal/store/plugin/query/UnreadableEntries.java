@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A stream stage that handles the entries of a query which a serializer or an event adapter cannot
- * read. It either skips such an entry or fails the query.
+ * read. An entry is a stored event or a revision of a durable state. The stage either skips an
+ * unreadable entry or fails the query.
  *
  * <p>An ordinary query skips the entry if the setting {@code skip-unreadable} lists it. If a
  * projection runs the query, the projection's {@link QueryObserver} decides instead, because the
@@ -35,7 +36,8 @@ final class UnreadableEntries<T>
   /**
    * The outcome of deserializing one entry.
    *
-   * @param values the deserialized values, or an empty list if {@code failure} is set
+   * @param values the deserialized values, or an empty list if {@code failure} is set. There can be
+   *     several, because an event adapter may split an event
    */
   record Decoded<T>(Entry entry, List<T> values, @Nullable Throwable failure) {}
 

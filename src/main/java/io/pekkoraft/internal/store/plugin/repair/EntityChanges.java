@@ -59,9 +59,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Blocks until the stage completes, and returns its result. The wait is limited to ten times the
-   * request timeout, because pending requests never complete if the actor system terminates. The
-   * limit uses a JDK timer, which does not depend on the actor system.
+   * Blocks until the stage completes, and returns its result. The wait is limited, because pending
+   * requests never complete if the actor system terminates. The limit is ten times the request
+   * timeout, since the stage may consist of several requests. It uses a JDK timer, which does not
+   * depend on the actor system.
    *
    * @throws IllegalStateException if the entity was changed concurrently
    */
@@ -103,9 +104,9 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * entity is written concurrently, the deletion is retried a limited number of times.
    *
    * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. A
-   *     projection that starts later is then reported as having a gap, because it can no longer
-   *     read the deleted events. If false, the durable state is deleted too, and projections that
-   *     start later ignore the entity
+   *     projection that starts later cannot read the deleted events, and its status reports that it
+   *     has missed events. If false, the durable state is deleted too, and a projection that starts
+   *     later ignores the entity without such a report
    */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -132,6 +133,13 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   /**
    * Makes one attempt to delete an entity that has been inspected. Returns false if the entity has
    * been written since the inspection.
+   *
+   * @param version the {@link EntityInventory#version} that the entity must still have, which also
+   *     detects new snapshots and durable states. If empty, the store compares the highest sequence
+   *     number instead
+   * @param keepsState true to keep the durable state, and to delete only events and snapshots
+   * @param isRemoval true if projections that start later must ignore the entity. If false, they
+   *     report the deleted events as missed
    */
   public CompletionStage<Boolean> tryToDelete(
       EntityInventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {

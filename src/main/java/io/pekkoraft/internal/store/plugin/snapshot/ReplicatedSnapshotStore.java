@@ -62,9 +62,9 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   /**
-   * Discards the sender's prefetched events before any message is handled, because the message may
-   * start a new recovery. Doing this in {@code doLoadAsync} would not be enough, because Pekko does
-   * not call that method for a recovery that selects no snapshot.
+   * Discards the events that were prefetched for the persistent actor that sent the message,
+   * because the message may start a new recovery. Doing this in {@code doLoadAsync} would not be
+   * enough, because Pekko does not call that method for a recovery that selects no snapshot.
    */
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {

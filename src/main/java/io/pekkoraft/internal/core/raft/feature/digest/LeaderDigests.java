@@ -69,8 +69,8 @@ public final class LeaderDigests implements PeerFeature {
   }
 
   /**
-   * Returns an entry for each current follower whose state differed from the leader's state in the
-   * latest comparison.
+   * Returns one {@code Difference} for each current follower whose state differed from the leader's
+   * state in the latest comparison.
    */
   public List<Difference> differences() {
     return comparison.differences().stream()

@@ -27,10 +27,10 @@ public final class DiskStallDetector implements PeerFeature {
   /**
    * The number of times that the timer fires during one disk timeout. The number must be high
    * enough that a shortage of threads is not mistaken for a stalled disk. On their way to the disk
-   * and back, a write and its confirmation wait for a free thread six times in total. The timer's
-   * message also waits for a thread each time the timer fires, and {@link #check} adds each delay
-   * of the timer to the time that the write is allowed. With more than six checks, this extra time
-   * can make up for the six waits of the write.
+   * and back, a write and its confirmation wait for a free thread six times in total. Each firing
+   * of the timer waits for a thread once, and {@link #check} extends the write's timeout by that
+   * wait. With more than six firings, the extensions can therefore make up for the six waits of the
+   * write.
    */
   private static final int CHECKS_PER_TIMEOUT = 10;
 

@@ -17,12 +17,12 @@ import java.util.TreeMap;
  * target. If the actor fails on every node, leadership therefore stays with the last node that was
  * tried, which keeps restarting the actor.
  *
- * <p>There is one exception: such a follower can be chosen if the actor has run successfully on
- * this node in a later term than the follower's last failure. The follower's failures may then have
- * been caused by an outage that affected all nodes and is now over. A run is successful if the
- * actor ran for a minute or stopped itself without failing. If the actor fails on that follower
- * again, the follower's failures are newer than the successful run and the follower is avoided
- * again, so leadership does not rotate endlessly.
+ * <p>There is one exception: such a follower can be chosen if the actor had a successful run on
+ * this node in a later term than the follower's last failure. A run is successful if the actor ran
+ * for a minute or stopped itself without failing. That success suggests that the follower's
+ * failures were caused by an outage that affected all nodes and has ended since. If the actor fails
+ * on that follower again, the follower's failures are newer than the successful run and the
+ * follower is avoided again, so leadership does not rotate endlessly.
  */
 public final class FailingActorTransfer implements PeerFeature {
   /**

@@ -19,9 +19,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Remembers which leader's actors keep failing on this peer's node, for example because the node
- * cannot reach a database. A <em>leader's actor</em> is an actor of the application that runs only
- * on the node of the group's leader.
+ * A <em>leader's actor</em> is an actor of the application that runs only on the node of the
+ * group's leader. This class remembers which of these actors keep failing on this peer's node, for
+ * example because the node cannot reach a database.
  *
  * <p>While this peer leads, the work of a failing actor is not done on any node. A leader with such
  * an actor therefore transfers its leadership ({@link FailingActorTransfer}), and afterwards asks
@@ -98,6 +98,9 @@ public final class LeaderActorFailures implements PeerFeature {
    * Returns true if every leader's actor that is failing in the current term has run successfully
    * on this node in a term later than {@code term}. A run is successful if the actor ran for a
    * minute or stopped itself without failing.
+   *
+   * <p>The leader passes the term in which an actor last failed on a follower's node. If the result
+   * is true, it may transfer leadership to that follower although the follower has asked it not to.
    */
   boolean hasSucceededAfter(Term term) {
     return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));

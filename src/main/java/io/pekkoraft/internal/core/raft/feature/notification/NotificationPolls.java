@@ -129,9 +129,9 @@ public final class NotificationPolls implements PeerFeature {
       // subscriber moves to the leader, which will have the next values first.
       answer(poll);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
-      // The limit for polls is twice the limit in open(). That method counts only the polls that
-      // are waiting, and misses the subscribers that are between two polls, so it may admit more
-      // subscribers than its limit.
+      // Allow twice as many polls as the limit in open(), because open() may admit more subscribers
+      // than that limit. It counts only the waiting polls, and misses the subscribers that are
+      // between two polls.
       refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
       waiting.add(poll);
@@ -148,7 +148,8 @@ public final class NotificationPolls implements PeerFeature {
    * <p>Comparing the group ids is not enough, because an application that resumes a subscription
    * supplies only a log index, and the new subscription obtains the id of the current group from
    * {@link #open}. A restored group starts far above the indexes of the former group, so an index
-   * below that starting point (other than 0) identifies such a subscriber.
+   * below that starting point identifies such a subscriber. Index 0 is an exception, because it
+   * precedes the entries of every log.
    */
   private boolean isOfOtherLog(PollNotifications poll) {
     var after = poll.after();

@@ -93,8 +93,9 @@ public final class DataLoss implements PeerFeature {
   }
 
   /**
-   * Marks the peer as complete again, after its log has been repaired. The journal stores events in
-   * order, so any later vote becomes durable only after this mark.
+   * Marks the peer as complete again, after its log has been repaired. The peer may vote without
+   * waiting for the mark to be durable: the journal stores events in order, so a later vote becomes
+   * durable only after the mark.
    */
   void logRepaired() {
     isIncomplete = false;

@@ -32,8 +32,8 @@ import java.util.function.BooleanSupplier;
  * proves two things:
  *
  * <ul>
- *   <li>No leader of a term after the barrier's term was elected before the loss, so each committed
- *       entry that this peer has lost precedes the barrier.
+ *   <li>At the time of the loss, no leader had been elected in a higher term than the barrier's
+ *       term, so each committed entry that this peer has lost precedes the barrier.
  *   <li>No candidate can still win with a vote that this peer has forgotten, because that
  *       candidate's log does not contain the barrier.
  * </ul>
@@ -172,9 +172,9 @@ public final class FollowerRepair implements PeerFeature {
 
   /**
    * Checks the leader's report that this follower seems to have lost entries that it acknowledged,
-   * and marks the peer as incomplete if the entries are really missing. A follower never truncates
-   * an entry in the term in which it acknowledged that entry, so a missing entry must have been
-   * lost.
+   * and marks the peer as incomplete if the entries are really missing. Once a follower has
+   * acknowledged an entry, it does not truncate that entry as long as its current term stays the
+   * same. A missing entry must therefore have been lost.
    */
   private void onEntryMissing(EntryMissing message) {
     var log = state.log();

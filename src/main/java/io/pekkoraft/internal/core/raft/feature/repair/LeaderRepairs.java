@@ -72,6 +72,9 @@ public final class LeaderRepairs implements PeerFeature {
    * Sends {@link EntryMissing} to a follower whose newest reply shows that its log does not contain
    * entries that it has already acknowledged. The follower itself decides whether it has lost the
    * entries, because reordered messages can give the leader the same impression.
+   *
+   * <p>A rejection whose previous index is 0 is ignored. It means that the follower had no memory
+   * for the entries, and says nothing about the follower's log.
    */
   private void checkRejection(AppendRejected reply) {
     var match = replicator.followers().match(reply.from());

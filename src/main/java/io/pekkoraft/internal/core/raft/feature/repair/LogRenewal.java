@@ -28,18 +28,20 @@ import java.util.Optional;
  * <p>The procedure is needed after an operator has recovered from a lost quorum by making one
  * surviving peer the only member of a new group. Applications use terms and indexes as fencing
  * tokens, which must keep increasing, so the new group must continue above all numbers that the
- * former group may have used. The operator's recovery tool cannot create the snapshot, because the
- * tool does not have the application's state machine. The tool cannot renumber the entries either,
- * because a command handler can read the index of its entry, and might compute a different state
- * with a different index. Therefore the peer itself applies its whole log when it is next started,
- * and takes a snapshot at the new position. The snapshot takes effect with a single write to the
- * journal. If the peer crashes before that write is durable, it repeats the procedure.
+ * former group may have used.
  *
- * <p>The entries after the commit index are applied as well, because a leader that was lost may
+ * <p>The operator's recovery tool cannot create the snapshot, because the tool does not have the
+ * application's state machine. The tool cannot renumber the entries either, because a command
+ * handler can read the index of its entry, and might compute a different state with a different
+ * index. Therefore the peer itself applies its whole log when it is next started, and takes a
+ * snapshot at the new position. The snapshot takes effect with a single write to the journal. If
+ * the peer crashes before that write is durable, it repeats the procedure.
+ *
+ * <p>The entries after the commit index are applied as well, because the former group's leader may
  * have committed them.
  *
- * <p>The same procedure runs on the empty log of each founding member (initial peer) of a group
- * that does not start at index 1, such as a group that replaces a deleted group of the same name.
+ * <p>A newly bootstrapped group can need a new start too, for example if it replaces a deleted
+ * group of the same name. Each of its initial peers then runs the same procedure on its empty log.
  */
 public final class LogRenewal {
   /**

@@ -17,9 +17,9 @@ import java.util.Map;
 
 /**
  * Remembers the state machine timers whose commands have failed, so that the peer's status can
- * report them. No client receives the result of a timer's command. Without this report, a periodic
- * task whose command starts the next timer would stop unnoticed when the command's handler throws
- * an exception.
+ * report them. No client receives the result of a timer's command, so a failure would otherwise go
+ * unnoticed. For example, a task is periodic if the handler of its timer's command starts the timer
+ * again. If that handler throws an exception, the task never runs again.
  *
  * <p>Every peer records the failures while it applies the log, so a new leader can report them too.
  * A failure is reported until a timer of the same name has fired successfully, but for at most one

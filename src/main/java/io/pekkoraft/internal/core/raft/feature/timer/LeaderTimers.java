@@ -28,11 +28,13 @@ import org.slf4j.event.Level;
  * the group's <em>elapsed time</em>, which is the time that its leaders have measured with their
  * monotonic clocks. The leader records this time in the log as {@linkplain EntryTimestamp entry
  * timestamps}. A peer that restarts knows the elapsed time only up to the last timestamp in its
- * log, so the time that has passed since then would not count toward a delay. While a timer with a
- * delay is pending, an idle leader therefore appends entries that carry only a timestamp. The next
- * such entry follows after a tenth of the time that the timer still had to wait at the last
- * timestamp, but at most once a second and at least once a minute. For example, a timer that is due
- * in 100 s causes an entry after 10 s. Timers that are due at an instant do not need these entries.
+ * log, so the time that has passed since then would not count toward a delay.
+ *
+ * <p>While a timer with a delay is pending, an idle leader therefore appends entries that carry
+ * only a timestamp. The interval between them is a tenth of the timer's remaining delay, so that a
+ * restart forgets only a small part of the wait. For example, a timer that is due in 100 s causes
+ * an entry after 10 s. The interval is at least a second and at most a minute. Timers that are due
+ * at an instant do not need these entries.
  */
 public final class LeaderTimers implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckTimers();

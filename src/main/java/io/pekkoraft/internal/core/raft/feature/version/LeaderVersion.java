@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * The leader's feature that raises the group's state machine version once all members implement the
+ * Runs on the leader, and raises the group's state machine version once all members implement the
  * new version.
  *
  * <p>During a rolling deployment, some nodes run version 2 of a state machine while others still
@@ -29,9 +29,10 @@ import java.util.stream.LongStream;
  *
  * <p>A release may <em>drop</em> old versions, which means that its state machine no longer
  * implements them. A leader that has dropped the version in effect could not apply any command, so
- * it accepts no commands. Such a leader steps down if a follower reports a version below the oldest
- * version that the leader implements. If no follower has reported such a version within an election
- * timeout, the leader puts its oldest version into effect, even while a member is down.
+ * it accepts no commands. It waits one election timeout for the followers' reports, and then puts
+ * the oldest version that it implements into effect, even while a member is down. If a follower
+ * reports a version below that one, the leader steps down instead, because the change would leave
+ * that follower unable to apply the log.
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;
@@ -152,8 +153,9 @@ public final class LeaderVersion implements PeerFeature {
   }
 
   /**
-   * Objects to a follower that has reported a lower state machine version than the group requires,
-   * because that follower cannot apply the log.
+   * Returns the reason why {@code follower} must not become a voter or the next leader, if it has
+   * reported a lower state machine version than the group requires. Such a follower cannot apply
+   * the log.
    */
   @Override
   public Optional<String> whyUnfit(PeerId follower) {
@@ -167,8 +169,8 @@ public final class LeaderVersion implements PeerFeature {
 
   /**
    * Appends an entry that raises the version in effect if all members implement a higher version,
-   * or if this leader has to replace a version that it has dropped. Does nothing during a
-   * leadership transfer.
+   * or if this leader has dropped the version in effect (see the class comment). Does nothing
+   * during a leadership transfer.
    */
   private void raiseIfAllHaveIt() {
     if (applier.supportedVersion() <= required() && !isFounding || transfer.isUnderWay()) {

@@ -49,7 +49,7 @@ final class ReportedVersions {
 
   /**
    * Returns whether the last version that {@code follower} reported is lower than {@code required}.
-   * Returns false if there is no valid report.
+   * Returns false if {@link #reportOf} finds no report.
    */
   boolean isOlderThan(PeerId follower, int required) {
     return reportOf(follower).filter(report -> report.version() < required).isPresent();

@@ -30,7 +30,8 @@ import java.util.function.UnaryOperator;
 /**
  * Applies committed log entries to the application's state machine, in log order (§5.3), and
  * answers queries from the resulting state. Each peer has an applier, which holds the peer's
- * replicated state: the state machine's state, the client sessions and the {@link RuntimeState}.
+ * replicated state: the state machine's state, the client sessions and the {@link RuntimeState},
+ * which includes the pending timers (commands that are scheduled for later).
  *
  * <p>All peers must reach the same state, so the applier distinguishes two kinds of failure. A
  * deterministic exception of the command handler occurs on every peer, so the entry counts as
@@ -45,8 +46,8 @@ import java.util.function.UnaryOperator;
  *       deployed on this peer implements the versions from {@link #oldestVersion} to {@link
  *       #supportedVersion}. Older versions have been <em>dropped</em>.
  *   <li>The <em>legacy rules</em> are the rules by which release 0.3.0 of this library applied
- *       commands. They still apply to commands that a leader of that release accepted, so that a
- *       replay of the log gives the original outcome.
+ *       commands. They still apply to commands that a leader of that release appended to the log,
+ *       so that a replay of the log gives the original outcome.
  *   <li>A command can <em>publish</em> values, which peers send to subscribers as a notification;
  *       see {@link NotificationBuffer}.
  * </ul>
@@ -285,9 +286,11 @@ public final class Applier<State> {
    * A committed entry that this peer cannot apply, and the reason. The peer must not skip the entry
    * on its own, because other peers may have applied it and the states would diverge.
    *
-   * @param mayHaveChanged true if the command handler returned a new state before the failure, or
-   *     if the handler failed with an I/O error. The applier has reverted to the previous state
-   *     object, which does not undo changes that the handler made to that object in place
+   * @param mayHaveChanged true if the command handler is assumed to have left changes in a state
+   *     that it modifies in place. The applier reverts to the previous state object, which does not
+   *     undo such changes. The flag is set if the handler returned a new state before the failure.
+   *     It is also set if the handler failed with an I/O error, which may have interrupted a write
+   *     to the state
    */
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
@@ -479,7 +482,7 @@ public final class Applier<State> {
 
   /**
    * Returns the codec for the result and the effect of the current entry. If a leader of release
-   * 0.3.0 accepted the entry, the codec serializes exactly as that release did.
+   * 0.3.0 appended the entry, the codec serializes exactly as that release did.
    */
   private CommandCodec codecOfRules() {
     return runtime.hasLegacyRules() ? legacyCodec : codec;

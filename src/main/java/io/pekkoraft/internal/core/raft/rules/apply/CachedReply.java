@@ -25,14 +25,14 @@ import java.nio.charset.StandardCharsets;
  *   discarded                                     no bytes at all
  * </pre>
  *
- * <p>{@code SessionTable} replaces a reply with the discarded form if the cached replies exceed
- * their total size limit.
+ * {@code SessionTable} replaces a reply with the discarded form if the cached replies exceed their
+ * total size limit.
  *
  * <p>A text is encoded in UTF-8, and is truncated or padded with zeros to a fixed size. The text
  * itself may differ from peer to peer, for example if it contains an object's address. Its size
- * must not differ: while a peer applies entries that a leader of release 0.3.0 of this library
- * accepted, it follows the rules of that release, under which the total size of the cached replies
- * decides which sessions expire.
+ * must not differ, or peers could disagree on which sessions exist. The reason is that release
+ * 0.3.0 of this library expired sessions when the cached replies exceeded their total size limit,
+ * and peers still follow that rule for log entries from a leader that ran that release.
  */
 final class CachedReply {
   private static final byte RESULT = 0;

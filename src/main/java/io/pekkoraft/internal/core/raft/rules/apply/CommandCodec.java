@@ -19,7 +19,8 @@ public interface CommandCodec {
 
   /**
    * Serializes the result of a command or query. Unlike other values, a result needs no serializer
-   * binding, because the class of the command or query declares the result's type.
+   * binding, because the class of the command or query declares the result's type, which tells the
+   * receiver how to deserialize it.
    *
    * @param request the class of the command or query
    * @throws ApplicationFailure if the result cannot be serialized

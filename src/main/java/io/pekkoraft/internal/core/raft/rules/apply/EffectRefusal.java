@@ -10,8 +10,11 @@ import io.pekkoraft.RaftException.CommandFailed;
  * <p>A rejected command stays in the log, and each replay of the log decides again whether to
  * reject it. The decision must therefore not depend on a serializer. Otherwise a later release
  * could add or change a serializer, and the command would take effect during a replay although its
- * caller was told that it had failed. Release 0.3.0 of this library did reject effects because of
- * their serialization, so those checks still apply to the commands that it accepted.
+ * caller was told that it had failed.
+ *
+ * <p>Release 0.3.0 of this library did reject an effect whose timer commands or published values
+ * could not be serialized. To reproduce these outcomes, a replay still makes these checks for each
+ * command that a leader running 0.3.0 appended to the log.
  */
 final class EffectRefusal {
   private EffectRefusal() {}

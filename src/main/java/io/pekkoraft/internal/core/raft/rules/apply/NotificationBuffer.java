@@ -114,10 +114,10 @@ public final class NotificationBuffer {
   }
 
   /**
-   * Updates the buffer after the peer has loaded a snapshot. The snapshot may include a command
-   * that published values and that this peer has not applied itself. The buffer lacks the
-   * notification of that command, so all buffered notifications are discarded. If the snapshot
-   * includes no such command, the buffer is unchanged.
+   * Updates the buffer after the peer has loaded a snapshot. If the snapshot includes a command
+   * that published values and that this peer has not applied itself, the buffer lacks that
+   * notification. All buffered notifications are then discarded. Otherwise, the buffer is
+   * unchanged.
    *
    * @param lastPublished the value of {@link #lastPublished} that is stored in the snapshot
    */

@@ -14,17 +14,16 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  * application's state. Instances are immutable.
  *
  * @param stamp the timestamp of the last applied entry
- * @param sessionMillis the part of the group's elapsed time (the time that its leaders have
- *     measured with their monotonic clocks) during which the group had a leader, in milliseconds.
- *     Session expiry is based on this time, because a client cannot keep its session alive while
- *     there is no leader
+ * @param sessionMillis the total time for which the group has had a leader, in milliseconds, as
+ *     measured by the leaders' monotonic clocks. Session expiry is based on this time, because a
+ *     client cannot keep its session alive while there is no leader
  * @param version the version of the state machine under which commands are currently applied
- * @param restoredAt the index at which the group last started over, for example after a restore
- *     from a backup; see {@link CommandContext#restoredAt()}
+ * @param restoredAt the index at which the group was last restored from a backup or recovered from
+ *     a lost quorum. {@link CommandContext#restoredAt()} describes the value for a new group
  * @param lastPublished the index of the last command that published values to subscribers, or 0 if
  *     there is no such command
- * @param hasLegacyRules true if the next commands were accepted by a leader that ran release 0.3.0
- *     of this library, and must therefore be applied by the rules of that release
+ * @param hasLegacyRules true if the next commands were appended to the log by a leader that ran
+ *     release 0.3.0 of this library, and must therefore be applied by the rules of that release
  */
 public record RuntimeState(
     EntryTimestamp stamp,

@@ -19,15 +19,17 @@ import java.util.function.BooleanSupplier;
  * returns) specifies, and enforces the limits on timers. A timer is part of the replicated state,
  * and holds a command that the group applies when the timer fires.
  *
- * <p>An effect that exceeds a limit is rejected. All peers must reject the same effects, so the
- * limits are constants instead of settings.
+ * <p>An effect that exceeds a limit is rejected, although its command stays in the log. All peers
+ * must reject the same effects, so the limits are constants instead of settings.
  *
- * <p>Sizes in bytes depend on the serializers, which may change between two replays of the log, and
- * a replay must reject the same effects as before. This class therefore enforces the size limits
- * only for commands that release 0.3.0 of this library accepted, because that release enforced
- * them; see {@link EffectRefusal}. In later releases, the leader instead rejects new commands
- * before appending them to the log, for as long as the pending timers exceed {@link
- * #MAX_TOTAL_BYTES}.
+ * <p>A replay of the log must also reject the same effects as before. Sizes in bytes depend on the
+ * serializers, which may change between two replays, so this class normally limits only the number
+ * of timers. Instead, the leader rejects new commands before appending them to the log, for as long
+ * as the pending timers exceed {@link #MAX_TOTAL_BYTES}.
+ *
+ * <p>Release 0.3.0 of this library did reject effects because of their size. To reproduce those
+ * outcomes, this class still enforces the size limits for each command that a leader running 0.3.0
+ * appended to the log; see {@link EffectRefusal}.
  */
 public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;
@@ -113,9 +115,9 @@ public final class TimerChanges {
    * peer can neither drop the timer nor reject the effect, because another peer that has the
    * serializer would start the timer, and the states of the two peers would diverge.
    *
-   * <p>A different rule applies if release 0.3.0 accepted the command that starts the timer. As in
-   * that release, the effect is then rejected, provided that all peers are expected to fail in the
-   * same way and that the change to the state can be undone.
+   * <p>A different rule applies if a leader running release 0.3.0 appended the command that starts
+   * the timer. As in that release, the effect is then rejected, provided that all peers are
+   * expected to fail in the same way and that the change to the state can be undone.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;

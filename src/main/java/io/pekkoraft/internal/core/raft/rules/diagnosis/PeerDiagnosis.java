@@ -156,8 +156,8 @@ public final class PeerDiagnosis {
               + ", and must reach "
               + status.catchUpTarget());
     }
-    // Do not count the entries before the start of the log, because a snapshot replaces them and
-    // they are not applied one by one.
+    // Do not count the entries before the first index that the log still has, because a snapshot
+    // replaces them and they are not applied one by one.
     var appliedInLog = Math.max(status.lastApplied().value(), status.firstIndex().value() - 1);
     var unapplied = status.commitIndex().value() - appliedInLog;
     if (unapplied > settings.limits().lagThreshold()) {

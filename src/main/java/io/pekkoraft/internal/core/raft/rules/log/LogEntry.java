@@ -73,9 +73,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     VERSION(10),
     /**
      * The no-op entry that release 0.3.0 of this library wrote. Every leader starts its term with a
-     * no-op, so the kind of the latest no-op shows which release accepted a command. The commands
-     * between this entry and the next {@link #NO_OP} are applied by the rules of release 0.3.0, so
-     * that a replay gives their original outcome.
+     * no-op, so the kind of the latest no-op before a command shows which release appended that
+     * command to the log. The commands between this entry and the next {@link #NO_OP} are applied
+     * by the rules of release 0.3.0, so that a replay gives their original outcome.
      */
     LEGACY_NO_OP(0);
 

@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.
- *   <li>The library bootstraps the group when it places the group on the nodes of a cluster.
+ *   <li>The group is bootstrapped on nodes that the library has chosen in a cluster.
  *   <li>A plain group (a group whose peers the application spawns itself) is bootstrapped, and
  *       either an earlier group was deleted or the state machine issues fencing tokens.
  * </ul>
@@ -65,10 +65,11 @@ public final class NewStart {
    * Returns the first index of a group that is restored from a backup. The result is derived from
    * the wall clock.
    *
-   * <p>The terms and indexes in the backup may exceed the number that the wall clock gave at the
-   * time of the backup, for example because the group was started on a node whose clock was fast.
-   * In that case, the same excess is added to the number for the current time. Adding a fixed gap
-   * to {@code highestSaved} instead would give two restores of that backup the same first index.
+   * <p>The terms and indexes in the backup may be ahead of the number that the wall clock gave at
+   * the time of the backup, for example because the group was started on a node whose clock was
+   * fast. In that case, the amount by which they were ahead is added to the number for the current
+   * time. Adding a fixed gap to {@code highestSaved} instead would give two restores of that backup
+   * the same first index.
    *
    * @param highestSaved the highest term or index in the backup
    * @param savedMillis the time of the backup, in milliseconds since 1970

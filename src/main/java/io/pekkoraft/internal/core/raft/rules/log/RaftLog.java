@@ -20,6 +20,7 @@ import java.util.function.BiConsumer;
  *              base                     committed         last
  *   ────────────┤├──────────────────────────┤├─────────────┤
  *    discarded     entries in memory
+ *    or unloaded
  * </pre>
  */
 public final class RaftLog {

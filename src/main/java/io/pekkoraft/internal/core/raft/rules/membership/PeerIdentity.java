@@ -19,9 +19,10 @@ import java.util.Objects;
  * @param initialConfiguration the first configuration of the group if this peer is a founding
  *     member (one of the peers with which the group was first started), or {@link
  *     Configuration#NONE} if a leader added the peer later
- * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced
- *     a new group}, it is the peer's previous group. For a peer without a group, it is the group
- *     that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}, if any
+ * @param formerGroup {@link GroupId#NONE} except in two cases. If an operator has {@linkplain
+ *     #forced forced this peer into a new group}, it is the peer's previous group. If a group has
+ *     {@linkplain #mismatchReportedBy reported that it knows this peer under another incarnation},
+ *     it is that group, and the peer belongs to no group
  */
 public record PeerIdentity(
     Incarnation incarnation,

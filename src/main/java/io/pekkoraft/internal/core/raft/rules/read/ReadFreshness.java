@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadFreshness {
   /**
-   * The newest confirmed read index that the peer has applied, with the time for which it was
-   * confirmed. Null if the peer has not applied such an index yet.
+   * The newest confirmed read index that the peer has applied, or null if there is none yet. The
+   * peer's state includes every write that was acknowledged before the time of this proof.
    */
   private @Nullable Proof reached;
 

@@ -34,8 +34,8 @@ import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
  */
 public final class Progress {
   /**
-   * The size, in bytes, from which the entries in flight count as bulk data. Entries of this size
-   * may occupy a slow link for a noticeable part of a heartbeat interval.
+   * The entries in flight count as bulk data if their total size is at least this many bytes. So
+   * much data may occupy a slow link for a noticeable part of a heartbeat interval.
    */
   private static final int BULK_BYTES = 32 * 1024;
 

@@ -8,19 +8,28 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes and decodes a {@link SessionEntry} as the payload of a log entry. The same binary format
- * is used on disk and between nodes, and every change to it requires a new format version.
+ * Encodes and decodes a {@link SessionEntry} as the payload of a log entry. Such an entry belongs
+ * to a client session, which ensures that a retried command takes effect at most once (thesis
+ * §6.3). The same binary format is used on disk and between nodes, and every change to it requires
+ * a new format version.
  *
- * <p>In the layout below, the number after a field's name is the size of the field in bytes. Times
- * are in milliseconds.
+ * <p>In the layout below, the number after a field's name is the size of the field in bytes.
  *
  * <pre>
- *   OPEN_SESSION     version:1 session:8 limits
+ *   OPEN_SESSION     version:1 session:8
+ *                    expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
  *   SESSION_COMMAND  version:1 session:8 sequence:8 lowest-unanswered:8 command
  *   KEEP_ALIVE       version:1 session:8 lowest-unanswered:8
  *   CLOSE_SESSION    version:1 session:8
- *   limits           expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
  * </pre>
+ *
+ * {@code session} is the session's ID, and {@code sequence} is the command's number within the
+ * session. {@code lowest-unanswered} is the lowest such number for which the client may still need
+ * a reply. {@code command} fills the rest of the payload.
+ *
+ * <p>The last four fields of {@code OPEN_SESSION} are the limits for all sessions: the milliseconds
+ * after which an idle session expires, the number of sessions, the total bytes of the replies that
+ * are cached for retries, and the number of commands that one session may have in flight.
  */
 final class SessionEntryFormat {
   private static final byte VERSION = 2;

@@ -219,7 +219,7 @@ public final class SessionTable {
     }
   }
 
-  /** Encodes the table for a snapshot (§7). */
+  /** Encodes the table for a snapshot (Raft paper §7). */
   public Bytes encode() {
     requireNotApplying();
     return SessionTableFormat.encode(this);
@@ -337,7 +337,8 @@ public final class SessionTable {
       APPLY,
       /**
        * The command has been applied before. The caller must return the cached reply instead of
-       * applying the command again.
+       * applying the command again. The reply is empty if the table has discarded its contents to
+       * save memory, in which case the client receives an error instead of the result.
        */
       ALREADY_APPLIED,
       /**

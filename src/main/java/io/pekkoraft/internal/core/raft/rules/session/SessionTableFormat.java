@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Encodes and decodes a {@link SessionTable} for a snapshot. The same CBOR format is used on disk
- * and between nodes. Times are in milliseconds. The records are written as arrays without field
- * names, so that even the largest possible table fits into one byte array.
+ * Encodes and decodes the {@link SessionTable} of client sessions for a snapshot. The same CBOR
+ * format is used on disk and between nodes. Times are in milliseconds. The records are written as
+ * arrays without field names, so that even the largest possible table stays below the 2 GiB limit
+ * of a Java byte array.
  */
 final class SessionTableFormat {
   private static final CborFormat<Table> FORMAT = new CborFormat<>("session table", 3, Table.class);
@@ -28,8 +29,12 @@ final class SessionTableFormat {
   private record Table(long clock, StoredLimits limits, List<Row> sessions) {}
 
   /**
-   * The stored form of one session. The replies belong to consecutive sequence numbers, starting at
-   * {@code lowestUnanswered}.
+   * The stored form of one session.
+   *
+   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
+   *     because it has not confirmed that it has received one
+   * @param replies the cached replies to the commands with consecutive sequence numbers, starting
+   *     at {@code lowestUnanswered}
    */
   @JsonFormat(shape = Shape.ARRAY)
   private record Row(long id, long lastUsed, long lowestUnanswered, List<ByteBuffer> replies) {}

@@ -39,15 +39,15 @@ public record SnapshotAck(
     INSTALLED,
     /**
      * The follower cannot install the snapshot yet, because its state machine's data on disk is
-     * older than the snapshot. Unlike with {@link #COPYING}, the follower has either not started to
-     * copy the data or has almost finished. The leader must offer the same snapshot again instead
-     * of a newer snapshot, so that the follower's data can catch up with it.
+     * older than the snapshot. No long copy is in progress: the copy has either not started or
+     * almost finished. The leader must offer the same snapshot again instead of a newer snapshot,
+     * so that the follower's data can catch up with it.
      */
     BEHIND,
     /**
      * The follower is copying its state machine's data from another node, which may take hours. The
-     * leader must keep offering its newest snapshot, and does not need to retain the log entries
-     * before that snapshot.
+     * leader must keep offering a snapshot, but unlike with {@link #BEHIND}, it switches to its
+     * newest one. It does not need to retain the log entries before that snapshot.
      */
     COPYING
   }

@@ -122,8 +122,8 @@ public final class SnapshotReceiver {
     if (isOutdated || isLeftOver || !chunk.isValid()) {
       return IGNORE;
     }
-    // Compare the snapshots instead of the transfers, because a later leader may resume sending the
-    // same snapshot.
+    // A later leader may send the same snapshot as a new transfer. Compare the snapshots instead of
+    // the transfers, so that the current attempt then continues.
     var sameSnapshot = state != State.IDLE && latestChunk.meta().equals(chunk.meta());
     if (sameSnapshot
         && latestChunk.transfer().equals(chunk.transfer())
@@ -161,7 +161,8 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that the file has been opened, and that any content that it already has is valid.
+   * Records that the file has been opened. The file may already contain the beginning of the
+   * snapshot from an earlier attempt, in which case this attempt continues after those bytes.
    *
    * @param nextOffset the offset of the next expected byte
    * @return the reply for the leader, or empty if the attempt is outdated

@@ -23,8 +23,9 @@ public record Timer(
    */
   public enum Clock {
     /**
-     * The group's elapsed time (see {@link ElapsedClock}). The deadline is the entry timestamp of
-     * the command that started the timer, plus the timer's delay.
+     * The group's elapsed time, a monotonic time that each leader writes into its log entries and
+     * that the next leader continues (see {@link ElapsedClock}). The deadline is this time in the
+     * entry of the command that started the timer, plus the timer's delay.
      */
     ELAPSED,
     /** The leader's wall clock. The deadline is an instant, in milliseconds since 1970. */

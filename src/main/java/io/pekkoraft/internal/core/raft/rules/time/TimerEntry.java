@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The content of the log entry that fires a timer. The log may already contain commands that the
- * leader has not applied yet and that will cancel or restart the timer. The entry therefore
- * identifies the timer both by its name and by {@code startedAt}, the log index of the command that
- * started it.
+ * The content of the log entry that fires a timer. When the leader appends this entry, the log may
+ * already contain commands that it has not applied yet and that will cancel or restart the timer.
+ * The entry must then have no effect. It therefore identifies the timer both by its name and by
+ * {@code startedAt}, the log index of the command that started it.
  *
  * <p>Each peer serializes the timer's command itself when the timer starts, and these copies can
  * differ. For example, {@code Set.of("a", "b")} can have a different order in each JVM, so a
@@ -25,8 +25,8 @@ import java.util.Optional;
  *   without a command  startedAt (8 bytes), name
  * </pre>
  *
- * <p>The name is encoded in UTF-16, which can represent every Java string. An entry has no command
- * if version 0.3.0 of this library wrote it, or if the command is too large for an entry. Each peer
+ * The name is encoded in UTF-16, which can represent every Java string. An entry has no command if
+ * version 0.3.0 of this library wrote it, or if the command is too large for an entry. Each peer
  * then applies its own copy of the command.
  */
 public record TimerEntry(String name, LogIndex startedAt) {

@@ -94,8 +94,8 @@ public final class TimerTable implements Iterable<Timer> {
   }
 
   /**
-   * Returns the pending timer that {@code entry} fires, or empty if that timer has already fired or
-   * has been canceled or restarted.
+   * Returns the pending timer that the log entry {@code entry} fires, or empty if that timer has
+   * already fired or has been canceled or restarted.
    */
   public Optional<Timer> firedBy(TimerEntry entry) {
     return named(entry.name()).filter(timer -> timer.startedAt().equals(entry.startedAt()));
