@@ -64,7 +64,7 @@ final class ReleaseMutants {
             "rebuild: the readers switch without a look at the backlog after the freeze",
             SWITCH,
             Scenario.SWITCHOVER,
-            edit(SWITCHOVER, "hasCaughtUp ? take", "true ? take")),
+            edit(SWITCHOVER, "hasCaughtUp ? switchReaders", "true ? switchReaders")),
         mutant(
             "rebuild: a check from an earlier freeze switches the readers",
             SWITCH,

@@ -127,10 +127,11 @@ public final class DowningConfigCheck {
     if (config.getInt("pekko-raft.placement.replicas") < 3
         && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(
-          "With pekko-raft.placement.replicas below 3, all members shut down when one voter of"
-              + " the group "
+          "With pekko-raft.placement.replicas below 3, the whole cluster shuts down when one node"
+              + " with a replica of the group "
               + PlacementTable.GROUP
-              + " stops. Use at least 3 replicas.");
+              + " stops. This is acceptable in development, but use at least 3 replicas in"
+              + " production.");
     }
     return warnings;
   }

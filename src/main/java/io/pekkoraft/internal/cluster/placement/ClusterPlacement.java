@@ -365,11 +365,13 @@ public final class ClusterPlacement implements Placement {
         .map(
             founders ->
                 Problem.notReady(
-                    "The groups get their peers when these nodes have started for the first"
-                        + " time: "
+                    "The cluster is starting for the first time, and waits for the first replicas"
+                        + " on these nodes: "
                         + founders
-                        + ". If one of them has lost its disk meanwhile, and no data was ever"
-                        + " written, stop all nodes and start them with empty data directories."));
+                        + ". This normally takes a few seconds after all of them have started. If"
+                        + " it persists because one of them has lost its disk, and no data was"
+                        + " ever written, stop all nodes and start them with empty data"
+                        + " directories."));
   }
 
   private List<Problem> notStartedProblems() {

@@ -80,9 +80,8 @@ final class MonitoringRoute extends AllDirectives {
                 HttpProblem.of(
                         StatusCodes.NOT_FOUND,
                         "Metrics for Prometheus are disabled. Add"
-                            + " io.micrometer:micrometer-registry-prometheus, and set"
-                            + " pekko-raft.monitoring.metrics ="
-                            + " micrometer and"
+                            + " io.micrometer:micrometer-registry-prometheus. If it is already on"
+                            + " the class path, set pekko-raft.monitoring.metrics = micrometer and"
                             + " pekko-raft.metrics.registry = prometheus.")
                     .response());
   }

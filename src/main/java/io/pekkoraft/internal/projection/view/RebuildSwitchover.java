@@ -131,11 +131,20 @@ public record RebuildSwitchover(
               LOG.debug("The backlog of the rebuild of {} is unknown.", stored.name(), failure);
               return false;
             })
-        .thenCompose(
-            hasCaughtUp ->
-                hasCaughtUp
-                    ? take(Step.SWITCH, frozen).thenApply(header -> Done.done())
-                    : thaw(frozen));
+        .thenCompose(hasCaughtUp -> hasCaughtUp ? switchReaders(frozen) : thaw(frozen));
+  }
+
+  private CompletionStage<Done> switchReaders(ProjectionState frozen) {
+    return take(Step.SWITCH, frozen)
+        .thenApply(
+            header -> {
+              if (header.buildNumber() == buildNumber) {
+                LOG.info(
+                    "The rebuild of view {} is complete, and readers now see its rows.",
+                    stored.name());
+              }
+              return Done.done();
+            });
   }
 
   private CompletionStage<Done> thaw(ProjectionState frozen) {

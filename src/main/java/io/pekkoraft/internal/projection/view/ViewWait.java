@@ -208,7 +208,8 @@ final class ViewWait {
               + subject
               + ", whose highest sequence number is "
               + event.place().orElseThrow().highest()
-              + ". Wait only after the event is stored. For a durable state, use awaitCurrent.");
+              + ". Pass the whole persistence id (such as Account|alice) and not the entity id,"
+              + " and wait only after the event is stored. For a durable state, use awaitCurrent.");
     } else if (WaitGoal.hasForeignSource(state)) {
       throw new IllegalStateException(
           "A reader can't wait for view "

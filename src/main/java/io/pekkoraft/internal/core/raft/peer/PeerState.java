@@ -183,8 +183,8 @@ public final class PeerState {
       peerEventLog.log(
           peerEventLog.levelOfChanges(),
           "is not in the committed configuration of its group ({}). This is normal while the peer"
-              + " is being added, and after it was removed. If the peer should be a member, add it"
-              + " to the group.",
+              + " is being added, and after it was removed. If your application manages the members"
+              + " of this group and the peer should be one, add the peer.",
           latest.configuration().description());
     }
   }
