@@ -38,8 +38,9 @@ import org.apache.pekko.serialization.Serialization;
  * another exception) or any other error, such as an {@code OutOfMemoryError}, does not count as the
  * command's result, because other peers may be able to apply the command. The peer then retries the
  * command. It applies no further entries until an attempt succeeds, or until an operator makes all
- * peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O
- * error restarts the peer instead. The peer then rebuilds the state from its snapshot and its log.
+ * peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place, such
+ * an error restarts the peer instead, because it may have interrupted a change. The peer then
+ * rebuilds the state from its snapshot and its log.
  *
  * @param <State> the type of the replicated state
  */

@@ -59,11 +59,6 @@ public final class ApplicationCode {
       return deterministic;
     }
 
-    /** Returns true if the failure was caused by a disk, a database or a network. */
-    public boolean isIoError() {
-      return IoErrors.caused(getCause());
-    }
-
     private static boolean isDeterministic(Throwable thrown) {
       if (!(thrown instanceof Exception || thrown instanceof AssertionError)) {
         return false;

@@ -289,8 +289,9 @@ public final class Applier<State> {
    * @param mayHaveChanged true if the command handler is assumed to have left changes in a state
    *     that it modifies in place. The applier reverts to the previous state object, which does not
    *     undo such changes. The flag is set if the handler returned a new state before the failure.
-   *     It is also set if the handler failed with an I/O error, which may have interrupted a write
-   *     to the state
+   *     It is also set if the handler failed with an error that may be specific to this peer, such
+   *     as an I/O error or too little memory, because that error may have interrupted a write to
+   *     the state
    */
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
@@ -430,7 +431,7 @@ public final class Applier<State> {
       effect = runtime.hasLegacyRules() ? LegacyRules.call(handler) : ApplicationCode.call(handler);
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
-        mayHaveChanged = e.isIoError();
+        mayHaveChanged = true;
         throw new CannotApplyException("The command handler failed: " + e.getMessage(), e);
       }
       return new Outcome(null, handlerFailed("command", e));

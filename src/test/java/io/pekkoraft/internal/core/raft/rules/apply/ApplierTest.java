@@ -176,6 +176,9 @@ class ApplierTest {
     var log = log(3, command("a"), command("overflow"), command("b"));
     applyAll(log);
     assertThat(applier.failedEntry().orElseThrow().reason()).contains("StackOverflowError");
+    assertThat(applier.failedEntry().orElseThrow().mayHaveChanged())
+        .as("the error may have interrupted a change of a state that is modified in place")
+        .isTrue();
     assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 ");
 
     overflows = false;
