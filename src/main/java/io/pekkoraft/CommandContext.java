@@ -77,6 +77,10 @@ public final class CommandContext {
    * below {@code restoredAt()}. The handler should not assume that this right is still valid,
    * because it may have expired or been released in the meantime.
    *
+   * <p>A takeover by a standby cluster (a copy that is kept up to date from the continuous backup)
+   * counts as a restore only if an operator forces it although commands may be missing. A planned
+   * takeover loses no command, and does not change this index.
+   *
    * <p>A newly created group may also report that it has started over. If it could be replacing an
    * earlier group of the same name, its log starts at a high index instead of 1, so that it does
    * not repeat the earlier group's indexes. This method then returns that index. A new group starts
@@ -90,11 +94,6 @@ public final class CommandContext {
    *       systems use its indexes or terms as {@linkplain StateMachine#issuesFencingTokens()
    *       fencing tokens}.
    * </ul>
-   *
-   * A standby cluster is a copy that is kept up to date from the continuous backup, so that it can
-   * take over. If the standby takes over as planned, without losing any command, this index does
-   * not change. If an operator forces it to take over although commands may be missing, that counts
-   * as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}:
  *       the request had no effect.
  *   <li>{@link OutcomeUnknown}: the request may or may not have taken effect.
- *   <li>{@link CommandFailed}: the request failed and did not change the state.
+ *   <li>{@link CommandFailed}: the request failed without changing the state, usually because the
+ *       application's code threw an exception.
  *   <li>{@link ResultLost}: the request was executed, but its result is not available.
  *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same
  *       command may have taken effect.
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *       carry the values that commands publish, cannot continue.
  * </ul>
  *
- * <p>New versions may add subclasses and reasons, so code that distinguishes them needs a default
+ * New versions may add subclasses and reasons, so code that distinguishes them needs a default
  * branch.
  */
 public abstract sealed class RaftException extends RuntimeException {

@@ -59,10 +59,13 @@ public interface SnapshotFormat<State> {
    *
    * <p>The default implementation returns {@code state} itself, which is correct for an immutable
    * state. For a state that is stored off-heap, return a view of its current content that later
-   * commands do not change. If the result is a different object from {@code state}, the peer
-   * assumes that commands change the state in place. It then restarts after an I/O error or an
-   * error of the JVM (such as {@code OutOfMemoryError}) in a command, instead of retrying the
-   * command on a state that may be partly changed.
+   * commands do not change.
+   *
+   * <p>The result also determines what happens if a command fails with an I/O error or an error of
+   * the JVM (such as {@code OutOfMemoryError}). Normally, the peer retries the command. If the
+   * result is a different object from {@code state}, the peer assumes that commands change the
+   * state in place. The failed command may have left such a state partly changed, so the peer
+   * restarts instead.
    */
   default State freeze(State state) {
     return state;

@@ -29,9 +29,10 @@ import org.apache.pekko.serialization.Serialization;
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
  * command handler must therefore be <em>deterministic</em>: it must not read a clock, use
  * randomness, perform I/O or iterate over unordered collections. The state must be
- * <em>immutable</em>: a handler returns a new state instead of changing the current state. A state
- * that is stored off-heap and changed in place needs an implementation of {@link
- * SnapshotFormat#freeze}, and a handler that fails must leave such a state unchanged.
+ * <em>immutable</em>: a handler returns a new state instead of changing the current state. As an
+ * exception, a state that is stored off-heap may be changed in place. Such a state needs an
+ * implementation of {@link SnapshotFormat#freeze}, and a handler that fails must leave it
+ * unchanged.
  *
  * <p>If the handler throws an exception or an {@code AssertionError}, the caller receives a {@link
  * RaftException.CommandFailed} and the state does not change. An I/O error (even as the cause of
@@ -104,8 +105,8 @@ public abstract class StateMachine<State> {
    * clock, such as 630720000000000 (the time since the start of 2025, in units of 100 ns).
    *
    * <p>The result matters only if the application spawns the group's peers itself. A group that
-   * {@code ClusterRaft} runs always starts at such a term and index. The result has no effect on an
-   * existing group, or on a simulated group of the test kit.
+   * {@code ClusterRaft} runs always derives its first term and index from the wall clock. The
+   * result has no effect on an existing group, or on a simulated group of the test kit.
    */
   public boolean issuesFencingTokens() {
     return false;

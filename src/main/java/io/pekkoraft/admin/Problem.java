@@ -127,18 +127,22 @@ public record Problem(
     APPLY_FAILING(Severity.ERROR),
     /**
      * The peer's state cannot be serialized, or is not read back as the same state. The peer cannot
-     * take snapshots, so it serves requests only until its log is full. The text of the problem
-     * names the affected class and property.
+     * take snapshots, so its log keeps growing. Commands are rejected once the log has reached its
+     * size limit ({@code pekko-raft.snapshots.max-log-size}). The text of the problem names the
+     * affected class and property.
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
     /**
-     * The peer has not caught up, and its disk is full. The leader normally sends no log entries to
-     * such a peer.
+     * The peer is behind its leader, and its disk is full. The leader sends no log entries to such
+     * a peer, unless the peers with free space are too few for a quorum.
      */
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
-    /** The peer has not applied its log through {@link RaftStatus#catchUpTarget}. */
+    /**
+     * The peer has not yet applied the entries that were committed when it started, or it has
+     * fallen far behind its leader since then. See {@link RaftStatus#catchUpTarget}.
+     */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
     /** More than 10 000 committed entries are waiting to be applied. */
     APPLY_BACKLOG(Severity.WARNING),
@@ -147,7 +151,10 @@ public record Problem(
      * could not install a snapshot from its leader.
      */
     SNAPSHOT_FAILED(Severity.WARNING),
-    /** In the last 10 minutes, a command published values that cannot be sent to subscribers. */
+    /**
+     * In the last 10 minutes, the state machine published values to its subscribers, but the values
+     * could not be sent.
+     */
     NOTIFICATION_LOST(Severity.WARNING),
     /** The peer receives messages from a different group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),
@@ -177,8 +184,9 @@ public record Problem(
     /** The leader accepts no commands while it transfers leadership. */
     TRANSFERRING_LEADERSHIP(Severity.ERROR),
     /**
-     * The command of a timer has failed within the last day, and no timer of that name has fired
-     * successfully since. The text of the problem names the timer.
+     * A state machine has started a timer to run a command later, and that command has failed
+     * within the last day. No timer of the same name has fired successfully since. The text of the
+     * problem names the timer.
      */
     TIMER_FAILED(Severity.WARNING),
     /**
@@ -295,9 +303,9 @@ public record Problem(
     MACHINE_WAITING(Severity.WARNING),
 
     /**
-     * An instance of a projection has failed three times without making progress, or has used up
-     * its restarts. The text of the problem names the instances. It omits the exception, which may
-     * quote an event.
+     * An instance of a projection has failed three times without making progress, or has reached
+     * its maximum number of restarts ({@code max-restarts}). The text of the problem names the
+     * instances. It omits the exception, which may quote an event.
      */
     PROJECTION_FAILING(Severity.WARNING),
 

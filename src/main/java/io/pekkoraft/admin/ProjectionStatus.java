@@ -54,8 +54,8 @@ public record ProjectionStatus(
     Optional<HeldBack> heldBack) {
 
   /**
-   * Returns true if the projection is known to have missed events, not counting the events on its
-   * list of skipped events.
+   * Returns true if the projection is known to have missed events. An event on its list of skipped
+   * events does not count as missed.
    */
   public boolean isIncomplete() {
     return gap == Gap.ACCEPTED || gap == Gap.MISSED;
@@ -77,12 +77,17 @@ public record ProjectionStatus(
      * in three situations:
      *
      * <ul>
-     *   <li>The projection was allowed to start although events of its source had been deleted.
-     *   <li>The projection fills a view, and its offset was set manually or it began at an initial
-     *       offset.
-     *   <li>The projection fills a view, and a retired instance has not processed all events of its
-     *       source.
+     *   <li>Events of the projection's source had already been deleted, and the projection was
+     *       allowed to start without them, by {@code RaftProjection.acceptingGap} or by a forced
+     *       rebuild.
+     *   <li>The projection fills a view, and the view may lack events because the offset was moved.
+     *       Either the offset was set manually, or the application chose where the projection
+     *       starts, with {@code RaftProjection.withInitialOffset}.
+     *   <li>The projection fills a view, and the view lacks events that a retired instance has left
+     *       unprocessed.
      * </ul>
+     *
+     * A projection without a view reports no gap in the last two situations.
      */
     ACCEPTED,
     /**
@@ -96,8 +101,9 @@ public record ProjectionStatus(
    * Describes the events that have been deleted but are retained on the disks ("held back") until a
    * projection has processed them. Events are retained for at most half of {@code
    * pekko-raft.event-store.erase-within}, the time within which deleted data must be removed from
-   * the disks. Each Raft group of the event store counts its retained events about once a second,
-   * and less often if there are many.
+   * the disks. The other half is reserved for rewriting the files that contain the data. Each Raft
+   * group of the event store counts its retained events about once a second, and less often if
+   * there are many.
    *
    * @param events the number of retained events. If a deleted event of an entity is retained, the
    *     count also includes that entity's later deleted events
@@ -143,7 +149,8 @@ public record ProjectionStatus(
    *     comes after the stored offset. The lag is 0 only if there is no such event, and empty if it
    *     is unknown, for example before the instance first starts. For a source outside this event
    *     store, the lag is the age of the oldest envelope that the instance has received and not
-   *     committed. That age is reported as at least 1
+   *     committed. That age is reported as at least 1, so that 0 always means that nothing is
+   *     waiting
    * @param failuresInARow the number of failures since the instance last made progress
    * @param lastFailure the most recent failure of the instance. The failure is forgotten when the
    *     instance leaves its node
@@ -167,9 +174,9 @@ public record ProjectionStatus(
    *     catching up
    * @param frozen true if events are currently not applied to the old rows, so that the rebuild can
    *     catch up. The old rows are normally frozen for at most a few seconds before the switch, but
-   *     they are frozen for the whole rebuild if the view's source is not this event store. With a
-   *     source such as Kafka, the old and the new rows would otherwise each receive only some of
-   *     the records
+   *     they are frozen for the whole rebuild if the view's source is not this event store. With
+   *     Kafka, for example, the instances for the old and the new rows would otherwise share one
+   *     consumer group, and each side would receive only some of the records
    * @param abandonedSwitches the number of times that the old rows were frozen and then unfrozen
    *     again because the rebuild did not catch up
    */

@@ -35,8 +35,9 @@ public sealed interface RaftEvent {
   String description();
 
   /**
-   * Returns true if an operator may need to act. Such events are logged at WARN or ERROR, except
-   * when a leader that is being stopped loses its quorum or aborts a leadership transfer.
+   * Returns true if an operator may need to act. Such events are logged at WARN or ERROR. They are
+   * logged at a lower level if a leader that is being stopped loses its quorum or aborts a
+   * leadership transfer, because that is expected when all nodes stop at once.
    */
   default boolean isWarning() {
     return false;
@@ -358,8 +359,9 @@ public sealed interface RaftEvent {
    * The peer is receiving a snapshot from its leader. The event is published whenever {@code
    * percent} changes.
    *
-   * @param length the size of the snapshot in bytes. For a replica of the event store, this is the
-   *     size of the database files that are being copied
+   * @param length the size of the snapshot in bytes. The groups of the event store (the library's
+   *     replicated storage for Pekko Persistence) keep their state in a database. For such a group,
+   *     this is the size of the database files that are being copied
    * @param percent the percentage of the snapshot that the peer has on disk, rounded down to a
    *     multiple of 10
    */
@@ -485,8 +487,9 @@ public sealed interface RaftEvent {
   /**
    * The peer has lost its snapshot, or may have lost the end of its journal, in which it stores its
    * term, its vote and its log. The group's leader repairs the peer by sending the lost data. Until
-   * then, a peer whose journal is affected neither votes nor becomes leader. A peer without its
-   * snapshot still votes, but leads only temporarily, to pass its log on to other peers.
+   * then, a peer whose journal is affected neither votes nor becomes leader. A peer that has lost
+   * only its snapshot still votes, and may win an election. It has no state with which to serve
+   * requests, so as the leader it only passes its log on to other peers.
    *
    * @param loss a description of the lost data and of what the repair requires
    */

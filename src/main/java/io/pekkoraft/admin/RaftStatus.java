@@ -55,8 +55,9 @@ public interface RaftStatus {
   SortedMap<PeerId, FollowerStatus> followers();
 
   /**
-   * The latest configuration (group membership) that this peer has. The configuration is committed
-   * if its version is not greater than {@link #commitIndex}.
+   * The latest configuration (group membership) that this peer has. Its version is the log index
+   * from which it applies, so the configuration is committed if its version is not greater than
+   * {@link #commitIndex}.
    */
   VersionedConfiguration configuration();
 
@@ -74,8 +75,8 @@ public interface RaftStatus {
    *
    * <p>The target starts at the first commit index that a leader announces after the peer starts.
    * It moves to a newly announced commit index only if the peer is far behind, which means more
-   * than 10,000 entries. If the peer's disk is full, any lag moves the target, because such a peer
-   * normally receives no further entries.
+   * than 10,000 entries. If the peer's disk is full, any lag moves the target. Such a peer normally
+   * receives no further entries, so it must not count as caught up while it is behind.
    *
    * <p>While the peer receives a snapshot from its leader, the target is at least the index of that
    * snapshot. Until the peer knows that an entry of the current term is committed, it does not know

@@ -133,9 +133,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Changes the members of the group (§6). Only one change can be in progress at a time. New voters
-   * first catch up with the log. New peers must already be running: see {@link #spawnPeer} and
-   * {@link RaftGroup#join}.
+   * Changes the members of the group (§6 of the Raft paper). Only one change can be in progress at
+   * a time. New voters first catch up with the log. New peers must already be running: see {@link
+   * #spawnPeer} and {@link RaftGroup#join}.
    *
    * @param change the change, based on the version that {@link #members()} returned
    * @return a future that completes with the new configuration when the whole change is committed.
@@ -246,8 +246,8 @@ public final class RaftAdmin {
 
   /**
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
-   * includes (§7). Peers do this automatically. Call this method if you need a current snapshot,
-   * for example to shorten a restart.
+   * includes (§7 of the Raft paper). Peers do this automatically. Call this method if you need a
+   * current snapshot, for example to shorten a restart.
    *
    * @param timeout how long to wait for the snapshot. After a timeout, the peer continues to write
    *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk

@@ -219,16 +219,17 @@ public final class RaftClient {
    * waits for the replies to the requests in flight, closes its session, and stops.
    *
    * @return a future that completes when the client has stopped. It completes at the latest after
-   *     twice the sum of {@code pekko-raft.client.timeout} and 1 s. For a group that has just been
-   *     started, add the remainder of the 30 s that the group is given to elect its first leader
+   *     twice {@code pekko-raft.client.timeout}, plus a margin of 2 s. For a group that has just
+   *     been started, add the remainder of the 30 s that the group is given to elect its first
+   *     leader
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      // While a new subscription to the group (see RaftGroup.subscribe) reads its start index,
-      // whenOpen queues this actor system's commands, so that the subscriber does not miss the
-      // values that these commands publish. Send the close request through the same queue, so that
-      // it does not overtake such commands.
+      // Use whenOpen as propose does, so that the close request does not overtake commands that are
+      // queued there. whenOpen queues this actor system's commands while a new subscription (see
+      // RaftGroup.subscribe) is reading its start index, so that the subscriber does not miss the
+      // values that they publish.
       subscriptions
           .whenOpen(
               group,

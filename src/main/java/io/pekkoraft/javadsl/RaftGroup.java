@@ -608,8 +608,8 @@ public final class RaftGroup {
   /**
    * Returns the time of this node's monotonic clock, in nanoseconds from an arbitrary origin. The
    * value is that of {@link System#nanoTime}, except in a test with Pekko's {@code ManualTime} or
-   * with the test kit's {@code Simulation}. Use it for a deadline that must agree with a timer that
-   * the group's state machine has started, such as the expiry of a lock.
+   * with the test kit's {@code Simulation}. Use it to measure a delay on this node that the group's
+   * state machine also measures with a timer, such as the time until a lock expires.
    */
   public long nanoTime() {
     return PeerRegistry.get(admin.groupPeers().system()).nanoTime();

@@ -87,8 +87,8 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
   sealed interface Message extends DeadLetterSuppression {}
 
   /**
-   * Queues a command. The command replaces any queued command of the same claim, so a claim's
-   * commands never overtake each other.
+   * Queues a command. The command replaces any queued command of the same claim, so that the queue
+   * cannot reorder a claim's commands.
    *
    * @param deadline a time of the monotonic clock, in nanoseconds. Among commands with the same
    *     urgency, the command with the earliest deadline is sent first

@@ -86,9 +86,10 @@ public final class HeldLock {
    * Releases the lock, so that it is granted to the next waiter. {@link #isHeld} returns false from
    * now on.
    *
-   * <p>A second call has no effect. A call after the lock was lost has no effect either, unless the
-   * lock was lost because its client (the {@link Locks} object) is {@linkplain Locks#close closing}
-   * and has not stopped yet. In that case the call still passes the lock to the next waiter.
+   * <p>A second call has no effect. A call after the lock was lost has no effect either, with one
+   * exception. {@linkplain Locks#close Closing} the client (the {@link Locks} object) reports its
+   * locks as lost. Until the client has stopped, this method still passes such a lock to the next
+   * waiter.
    *
    * @return a stage that completes when the Raft group has confirmed the release, or immediately if
    *     the lock was lost and the call has no effect. It fails with a {@link

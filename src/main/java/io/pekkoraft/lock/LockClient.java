@@ -32,11 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Raft group announces grants.
  *
  * <p>All waiting claims share one subscription to these notifications. When the group replies that
- * a claim has to wait, the claim reports the log index of that reply to this actor. The first
- * report starts the subscription after its index, so the subscription includes the later grant of
- * that claim. If another claim then reports a lower index, the subscription may have missed its
- * grant, so that claim asks the group for its status again. If the subscription fails, all waiting
- * claims ask again, and the next report starts a new subscription.
+ * a claim has to wait, the claimant sends this actor a {@code Waits} message with the log index of
+ * that reply. The first such message starts the subscription after that index, so the subscription
+ * includes the later grant of that claim. If another claim's message has a lower index, the
+ * subscription may have missed that claim's grant, so its claimant asks the group for the status
+ * again. If the subscription fails, all waiting claimants ask again, and the next {@code Waits}
+ * message starts a new subscription.
  */
 final class LockClient extends AbstractBehavior<LockClient.Message> {
   private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);

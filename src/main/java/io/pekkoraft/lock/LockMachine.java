@@ -25,8 +25,8 @@ import org.apache.pekko.Done;
  *
  * <p>The command that removes the holder's claim also grants the lock to the next claim, and
  * publishes a notification of the grant. The log index of that command is the fencing token. The
- * grant does not restart the new holder's timer, because the client measures the time to live from
- * its own last request, and cannot know when the grant took place.
+ * grant does not restart the new holder's timer. The client could not use the additional time: it
+ * cannot know when the grant took place, so it measures the time to live from its own last request.
  *
  * <p>After a restore from a backup, the state may be missing locks that were granted between the
  * backup and the restore, and whose holders are still working. The first command after a restore

@@ -42,7 +42,7 @@ final class LockedJob<T> {
    * Runs {@code job} when the lock is granted, and returns a future with the outcome of the job.
    *
    * @param acquired the pending request for the lock
-   * @param executor the executor that calls {@code job}, which may block
+   * @param executor the executor that calls {@code job}. The job may block the executor's thread
    */
   static <T> CompletableFuture<T> run(
       CompletableFuture<HeldLock> acquired,

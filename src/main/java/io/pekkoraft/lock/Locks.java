@@ -219,12 +219,12 @@ public final class Locks {
    * lock:
    *
    * <ul>
-   *   <li>If you cancel the returned future or let it time out, a job that has not started never
-   *       starts. A running job keeps the lock until it has finished.
-   *   <li>If the job's own future fails because of a {@code TimeoutException} or a {@code
-   *       CancellationException}, the work may still be running. The lock is then reported as
-   *       {@linkplain Reason#ABANDONED lost}, and expires after its time to live, which gives the
-   *       work time to stop.
+   *   <li>If you cancel the future that this method returns, or let it time out, a job that has not
+   *       started never starts. A running job keeps the lock until it has finished.
+   *   <li>If the future that {@code job} returns fails because of a {@code TimeoutException} or a
+   *       {@code CancellationException}, the work may still be running. The lock is then reported
+   *       as {@linkplain Reason#ABANDONED lost}, and expires after its time to live, which gives
+   *       the work time to stop.
    * </ul>
    *
    * @param job a function that starts the work, and returns a future that completes when the work

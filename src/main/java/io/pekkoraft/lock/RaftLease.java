@@ -155,8 +155,8 @@ public final class RaftLease extends Lease {
   /**
    * Releases the lease. If this node already considers the lease lost, for example because a
    * renewal was not confirmed in time, this method sends no release, and the lock expires at the
-   * end of its time to live. The shard that held the lease may still be stopping, and a release
-   * would let another node start the shard sooner.
+   * end of its time to live. This delay is deliberate: the shard that held the lease may still be
+   * stopping, and another node should not start the shard any sooner.
    */
   @Override
   public synchronized CompletionStage<Boolean> release() {

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * depend on anything except the row.
  *
  * <p>The event store identifies an index by its name and value type. When you change how the value
- * is computed, also change the name, so that the index is filled again from the existing rows. If
- * you forget to change the name, the view's projection fails to start, but only if it detects the
- * change. It checks the index against just a sample of the rows: about 128 KiB at the start of the
- * table and about 128 KiB at its end.
+ * is computed, also change the name, so that the index is filled again from the existing rows. When
+ * the view's projection starts, it checks the index against a sample of the rows, and fails if they
+ * do not match. The sample is only about 128 KiB at the start of the table and about 128 KiB at its
+ * end, so a forgotten change of the name may go unnoticed.
  *
  * <p>The name of an index consists of 1 to 64 ASCII letters, digits, dots, hyphens or underscores.
  * An indexed value may be up to 1024 bytes long, including all parts of a compound value. A row may

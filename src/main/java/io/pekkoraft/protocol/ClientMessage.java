@@ -162,18 +162,19 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Replicates a command that takes effect at most once, no matter how often it is sent with the
-   * same serial number.
+   * same serial number. A serial number identifies a command by its session and its sequence number
+   * within that session.
    *
-   * <p>A session's commands are applied in the order of their sequence numbers. A number may be
-   * skipped only if it is below {@link SerialNumber#lowestUnanswered}, the lowest number for which
-   * the client may still need a reply.
+   * <p>A session's commands are applied in the order of their sequence numbers. The group skips a
+   * missing sequence number only if it is below {@link SerialNumber#lowestUnanswered}, the lowest
+   * number for which the client may still need a reply.
    *
    * <p>The reply {@link RaftException.SessionExpired} means that this attempt had no effect,
    * although an earlier attempt may have taken effect.
    *
-   * <p>In addition to its usual meaning, {@link RaftException.Overloaded} may mean that the session
-   * has too many unanswered commands, or that this command arrived before the preceding command of
-   * the session.
+   * <p>The reply {@link RaftException.Overloaded} means that the command cannot be served at
+   * present. Two possible causes are specific to sessions: the session has too many unanswered
+   * commands, or this command arrived before the preceding command of the session.
    *
    * @param number the serial number. Its session and sequence number are the same in each attempt
    *     to send the command, but its {@code lowestUnanswered} may change

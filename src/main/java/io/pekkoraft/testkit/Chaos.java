@@ -52,8 +52,8 @@ public final class Chaos {
   private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class);
 
   /**
-   * The probability that {@link #randomPeer} picks the last leader instead of choosing among all
-   * peers.
+   * The probability that {@link #randomPeer} picks the most recently elected leader instead of
+   * choosing among all peers.
    */
   private final double leaderBias;
 

@@ -79,10 +79,10 @@ public final class Cluster {
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
     var settings = PeerSettings.create(InternalLimits.allowedIn(config));
-    // The oracles (the checkers that observe the run) limit the number of no-op entries in a log. A
-    // leader appends one for each state check, which is a periodic comparison of the peers' states.
-    // Allow more than one no-op per check interval, because several peers may act as leaders at
-    // once and clocks may run fast.
+    // The oracles (the checkers that observe the run) fail the run if a log has more entries than
+    // they can account for. So tell them about the no-op entry that a leader appends for each state
+    // check, which is a periodic comparison of the peers' states. Allow more than one no-op per
+    // check interval, because several peers may act as leaders at once and clocks may run fast.
     var checkNanos = settings.limits().stateCheckInterval().toNanos();
     oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =
@@ -172,8 +172,8 @@ public final class Cluster {
    * Simulates a power loss that also destroys synced writes at the end of the peer's journal, which
    * stores its Raft log. The journal detects the loss when the peer is started again.
    *
-   * @param writes the maximum number of writes to lose. The writes with which the peer joined its
-   *     group are never lost
+   * @param writes the maximum number of writes to lose. The first writes, which record that the
+   *     peer was created and has joined its group, are never lost
    */
   public void loseEndOfLog(PeerId id, int writes) {
     restoreOldCopy(id, writes);
@@ -222,8 +222,8 @@ public final class Cluster {
   }
 
   /**
-   * Makes the command handler of a peer take {@code duration} of virtual time for each command from
-   * now on. By default, the handler takes no time.
+   * Makes the state machine of a peer take {@code duration} of virtual time to apply each command
+   * from now on. By default, applying a command takes no time.
    */
   public void slowHandler(PeerId id, Duration duration) {
     processes.slowHandler(network.requirePeer(id), duration);
@@ -266,9 +266,8 @@ public final class Cluster {
   }
 
   /**
-   * Lets the run continue when the state machine returns an effect that cannot be serialized, so
-   * that a test can check how the peers handle this. See {@link
-   * Oracles#tolerateUnserializableEffects}.
+   * Lets the run continue when the state machine publishes a value, or starts a timer with a
+   * command, that cannot be serialized. A test can then check how the peers handle this.
    */
   void tolerateUnserializableEffects() {
     oracles.tolerateUnserializableEffects();
@@ -562,8 +561,9 @@ public final class Cluster {
 
   /**
    * Returns the {@linkplain #connected connected} leader with the highest term, provided that all
-   * connected members follow it. Otherwise the result is empty. A member that reports an
-   * {@linkplain #runningMembers incarnation mismatch} does not have to follow the leader.
+   * connected members follow it. Otherwise the result is empty. A member does not have to follow
+   * the leader if it reports an incarnation mismatch, which means that it has lost the disk with
+   * which it became a member.
    */
   public Optional<PeerId> leader() {
     return leaderStatus()
@@ -773,8 +773,8 @@ public final class Cluster {
 
   /**
    * Removes all network faults, disk faults and {@link #slowHandler} delays, then starts all peers
-   * and waits for a leader. A process that stops later because of an earlier disk failure is
-   * restarted.
+   * and waits for a leader. A peer stops itself after a failed disk write, but a paused or busy
+   * peer may notice the failure only after this call. Such a peer is restarted automatically.
    */
   public void recover() {
     endFaults();

@@ -234,10 +234,10 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Checks a journal event that has become durable on a peer's disk. The peers may bootstrap only
-   * one group, although a {@code GroupForced} event, which an operator's loss-of-quorum recovery
-   * writes, may introduce another group id. Each configuration in a log must be a legal transition
-   * from the previous configuration.
+   * Checks a change to a peer's Raft state, such as appended log entries, that has become durable
+   * on the peer's disk. The peers may bootstrap only one group, although a {@code GroupForced}
+   * event, which an operator's loss-of-quorum recovery writes, may introduce another group id. Each
+   * configuration in a log must be a legal transition from the previous configuration.
    */
   void synced(PeerId peer, PeerEvent event) {
     if (event instanceof PeerEvent.GroupForced forced) {

@@ -24,8 +24,8 @@ public final class Coverage {
     TRANSITION,
     /**
      * A peer has taken, sent or installed a snapshot. This kind also counts the cases in which a
-     * leader sends old entries from its journal, although a snapshot has already replaced them in
-     * its log.
+     * leader sends old log entries that its snapshot already covers, but that are still on its
+     * disk.
      */
     SNAPSHOT,
     /**

@@ -78,9 +78,9 @@ final class DiskModels {
 
   /**
    * Returns true if the peer is a founding member whose journal records that it has joined the
-   * group. A group is bootstrapped only after every founding member has reported an empty disk.
-   * Such a peer therefore prevents the other founding members from bootstrapping a second group if
-   * they lose their disks.
+   * group. A group is bootstrapped only after every founding member has reported an empty disk. A
+   * founding member that has joined therefore prevents the other founding members from
+   * bootstrapping a second group if they lose their disks.
    */
   boolean isFounderWithData(PeerId peer) {
     return founders.contains(peer) && of(peer).hasGroup();

@@ -22,10 +22,9 @@ import java.util.Set;
  */
 final class FinalCheck {
   /**
-   * The longest delay of a state machine timer for which the check waits until the timer fires. The
-   * check does not wait for longer timers, because simulating each virtual second costs real time.
-   * {@link #requireSamePendingTimers} only verifies that the peers still hold the expected number
-   * of them.
+   * The check waits for a state machine timer to fire only if the timer's delay is at most this
+   * long, because simulating each virtual second costs real time. For longer timers, {@link
+   * #requireSamePendingTimers} only verifies that the peers still hold the expected number of them.
    */
   private static final Duration AWAITED_DELAY = Duration.ofSeconds(10);
 
@@ -106,9 +105,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks a peer if it reports an incarnation mismatch, which means that the group knows the peer
-   * with a different disk. Such a peer must really have lost its disk, must not be the leader, and
-   * must have applied a prefix of the leader's commands.
+   * Checks a peer if it reports an incarnation mismatch, which means that its disk is not the one
+   * that the group has recorded for this peer. Such a peer must really have lost its disk, must not
+   * be the leader, and must have applied a prefix of the leader's commands.
    */
   private void checkIncarnationMismatch(PeerId id) {
     var status = cluster.status(id).filter(RaftStatus::incarnationMismatch);

@@ -81,10 +81,10 @@ final class LogOracle {
   }
 
   /**
-   * Returns the number of entries that leaders have appended on behalf of the state machine. These
-   * entries fire its timers, record the elapsed time for the timers, or switch the group to a newer
-   * version of the state machine. {@link Oracles} fails a run if a log has more entries than the
-   * known causes can explain, and counts these entries as explained.
+   * Returns the number of entries that leaders have appended for the state machine without a client
+   * request. These entries fire its timers, record the elapsed time for the timers, or switch the
+   * group to a newer version of the state machine. {@link Oracles} fails a run if a log is longer
+   * than expected, and adds this number to the expected length.
    */
   long entriesForMachine() {
     return entriesForMachine.size();

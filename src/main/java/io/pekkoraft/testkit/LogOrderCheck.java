@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>Each acknowledged command took effect between its call and its return, with the result that
  *       the client received.
- *   <li>Each other command that took effect was fired by a timer, or comes from an earlier call
+ *   <li>Any other command that took effect was fired by a timer, or comes from an earlier call
  *       whose outcome is unknown.
  *   <li>Each read returned the result of a state that had been reached by the time the read
  *       returned, and that is at least as new as the states of all operations that had returned
@@ -79,7 +79,8 @@ final class LogOrderCheck {
     // Match the operations in the order in which they returned. Several operations may have
     // proposed equal commands, and each step can match only one of them. An operation can match
     // only a step from before its return. The operation that returned first therefore chooses
-    // first, so that an operation that could use a later step does not take its only match.
+    // first. Otherwise it could lose its only match to an operation that could also have used a
+    // later step.
     var byReturn = all.stream().sorted(Comparator.comparingLong(Operation::returned)).toList();
     byReturn.stream().filter(operation -> !operation.isRead()).forEach(this::placeCommand);
     for (var steps : unexplained.values()) {

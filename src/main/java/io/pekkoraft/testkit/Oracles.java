@@ -314,11 +314,11 @@ final class Oracles {
   }
 
   /**
-   * Records that a peer has applied a command, and checks that every peer applies the command with
-   * the same context.
+   * Records that a peer has applied a command. Also checks that every peer applies the command with
+   * the same context, such as the same term and timestamp.
    *
-   * @param effect the effect that the handler returned, or empty if the handler failed (see {@link
-   *     AppliedCommand})
+   * @param effect the effect that the state machine's command handler returned, or empty if the
+   *     handler failed (see {@link AppliedCommand})
    * @param nowNanos the current virtual time
    */
   void applied(
@@ -383,7 +383,8 @@ final class Oracles {
    * Fails the run because a value cannot be serialized, which means that {@code request} would work
    * only within one JVM.
    *
-   * @param sent the query, result or published value that cannot be serialized
+   * @param sent the value that cannot be serialized: a query, a result, or a value that the state
+   *     machine publishes to its subscribers
    */
   void notSerializable(Object request, Object sent, ApplicationFailure reason) {
     violations
@@ -402,17 +403,22 @@ final class Oracles {
   }
 
   /**
-   * Lets the run continue when a timer's command or a published value cannot be serialized, so that
-   * a test can check how the peers handle such an effect.
+   * Lets the run continue after {@link #effectNotSerializable}, so that a test can check how the
+   * peers handle such an effect.
    */
   void tolerateUnserializableEffects() {
     toleratesUnserializableEffects = true;
   }
 
   /**
-   * Reports that a timer's command or a published value in the effect of {@code command} cannot be
-   * serialized. A real group would lose the published value or stop applying its log, so the run
-   * fails unless {@link #tolerateUnserializableEffects} was called.
+   * Reports that a part of the effect of {@code command} cannot be serialized. The effect is what
+   * the state machine returns when it handles the command. The run fails unless {@link
+   * #tolerateUnserializableEffects} was called.
+   *
+   * <p>An effect can publish values to the state machine's subscribers. A real group would lose a
+   * value that cannot be serialized. An effect can also start a timer, which submits another
+   * command later. If the timer's command cannot be serialized, a real group would stop applying
+   * its log.
    *
    * @param problem a clause that names the cause, which follows the word "because" in the error
    *     message

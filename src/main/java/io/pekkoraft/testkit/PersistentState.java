@@ -107,9 +107,10 @@ final class PersistentState {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
-      // The snapshot contains the configuration that is in effect at the snapshot's index. Remove
-      // the configurations with later versions up to that index. They can only come from
-      // uncommitted entries of this peer, which a snapshot from the leader has replaced.
+      // The snapshot contains the configuration that is in effect at the snapshot's index. The
+      // version of a configuration is the index of its log entry. Remove any configuration between
+      // that version and the snapshot's index. It can only come from an uncommitted entry of this
+      // peer, which a snapshot from the leader has replaced.
       configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }

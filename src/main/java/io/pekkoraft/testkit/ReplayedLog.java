@@ -14,9 +14,9 @@ import java.util.TreeMap;
  * A reference copy of a simulated group's state machine, against which the results that clients
  * have received are checked (see {@link LogOrderCheck} and {@link MonotonicReads}).
  *
- * <p>When the first peer applies a command, this class applies the command to its own instance of
- * the state machine, with the context that the command had in the log. It keeps the result of each
- * command and the state at every log index.
+ * <p>As soon as any peer has applied a command, this class applies the command to its own instance
+ * of the state machine, with the context that the command had in the log. It keeps the result of
+ * each command and the state at every log index.
  *
  * <p>A test may deploy several <em>releases</em> (implementations) of the state machine, to
  * simulate an upgrade. A state machine <em>version</em> selects the rules by which commands are
@@ -40,8 +40,8 @@ final class ReplayedLog {
   /**
    * A command that took effect, together with its result.
    *
-   * @param after the number of the last call or return of a client before the first peer applied
-   *     the command. The clients' {@code History} numbers all calls and returns consecutively
+   * @param after the number of the last call or return of a client before any peer applied the
+   *     command. The clients' {@code History} numbers all calls and returns consecutively
    */
   record Step(AppliedCommand applied, Object result, long after) {
     long index() {
@@ -60,10 +60,10 @@ final class ReplayedLog {
   }
 
   /**
-   * Registers a release of the state machine that a test has deployed. If the release's range of
-   * versions ends higher than the ranges of all earlier releases, the release answers all queries
-   * from now on. Its command handler then replaces that of any release whose range starts at the
-   * same version. Otherwise, its handler is added only if no registered range starts at that
+   * Registers a release of the state machine that a test has deployed. A release whose range of
+   * versions ends higher than all registered ranges answers all queries from now on, and its
+   * command handler replaces that of any release whose range starts at the same version. The
+   * command handler of any other release is added only if no registered range starts at the same
    * version.
    */
   void deployed(StateMachine<?> machine) {

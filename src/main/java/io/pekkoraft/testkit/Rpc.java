@@ -87,8 +87,8 @@ public sealed interface Rpc {
 
   /**
    * A request with which a peer asks, before it becomes a candidate, whether it could win an
-   * election in the term after {@code term} (thesis §9.6). The request does not change the
-   * receiver's state.
+   * election in the term after {@code term} (Ongaro's thesis, §9.6). The request does not change
+   * the receiver's state.
    */
   record PreVote(Term term, PeerId candidateId, LogIndex lastLogIndex, Term lastLogTerm)
       implements Rpc {}
@@ -139,10 +139,11 @@ public sealed interface Rpc {
     }
 
     /**
-     * Returns the command in this entry. The result is empty for a command that a client sent in a
-     * session, and for the entries that the library appends for its own purposes, such as a new
-     * leader's no-op (§8) and the entries for sessions, timers, state machine versions and
-     * membership.
+     * Returns the command in this entry. The result is empty for the entries that the library
+     * appends for its own purposes, such as a new leader's no-op (§8) and the entries for client
+     * sessions, timers, state machine versions and membership. It is also empty for a command that
+     * a client sent in a session, because such a command is stored in a different kind of entry,
+     * which the test kit does not decode.
      */
     public Optional<Command<?>> command() {
       return command;

@@ -47,8 +47,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  *
  * <p>The kit applies commands by the same rules as a peer, so it serializes each command and
  * rejects the same effects that a peer would reject. It also checks that the state and each
- * command, query, result and published value are unchanged after serialization and deserialization.
- * Time passes only when the test calls {@link #advance}. This class is not thread-safe.
+ * command, query, result and {@linkplain Effect#published() value published to subscribers} are
+ * unchanged after serialization and deserialization. Time passes only when the test calls {@link
+ * #advance}. This class is not thread-safe.
  *
  * <pre>{@code
  * var kit = StateMachineTestKit.create(system, new Seats());

@@ -40,9 +40,8 @@ final class TimerOracle {
   /**
    * A timer that has been started, and has neither fired nor been canceled.
    *
-   * @param startNanos the virtual time from which the delay is measured. The command that started
-   *     the timer has a timestamp from a leader's wall clock, and this value is the virtual time at
-   *     which a leader first read that timestamp
+   * @param startNanos the virtual time from which the delay is measured: the moment at which a
+   *     leader's wall clock first gave the timestamp of the command that started the timer
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
     /**

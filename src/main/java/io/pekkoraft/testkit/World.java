@@ -137,8 +137,9 @@ final class World {
   }
 
   /**
-   * Moves the queued tasks that a paused or busy node cannot run yet from the run queue to the
-   * node's parked tasks (see {@link Node#park}).
+   * Moves the queued tasks that a node cannot run yet from the run queue to the node's parked tasks
+   * (see {@link Node#park}). A paused node runs no tasks at all. A busy node still runs timers and
+   * callbacks, but no actor's mailbox.
    */
   void parkAll(Node node) {
     runnable.removeIf(task -> task.node() == node && node.park(task.body()));

@@ -25,9 +25,9 @@ public interface ArchiveStatus {
    * acknowledged before it, within a clock skew of 1 second.
    *
    * <p>The result is empty until the first base backup (a full backup in the archive) is complete
-   * and this node has read the archive. It is also empty while the cluster rejects the archive's
-   * location, for example because the location was emptied. In that case, {@link #problem} gives
-   * the reason.
+   * and this node has read the archive. It is also empty while the cluster {@linkplain #refused
+   * refuses} to write to the archive's location, for example because the location was emptied. In
+   * that case, {@link #problem} gives the reason.
    */
   Optional<Instant> newest();
 
@@ -46,9 +46,9 @@ public interface ArchiveStatus {
   Optional<String> problem();
 
   /**
-   * True if the cluster has rejected the archive's location and does not write to it, for example
-   * because the location belongs to another cluster. Unlike an outage, this condition usually
-   * requires action by an operator. {@link #problem} explains what to do.
+   * True if the cluster refuses to write to the archive's location, for example because the
+   * location belongs to another cluster. Unlike an outage, this condition usually requires action
+   * by an operator. {@link #problem} explains what to do.
    */
   boolean refused();
 

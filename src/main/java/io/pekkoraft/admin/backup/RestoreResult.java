@@ -37,8 +37,12 @@ public interface RestoreResult {
 
   /**
    * The peers (members) of each plain group, by group name. A plain group is a Raft group whose
-   * peers the application spawns itself. The peers are listed in the order of the target
-   * directories.
+   * peers the application spawns itself.
+   *
+   * <p>The restore has written one data directory for each node. The peers are listed in the order
+   * in which these directories were passed to {@link RestoreTarget#of}, so spawn the first peer on
+   * the node with the first directory, and so on. If there is only one directory, it contains all
+   * peers.
    */
   Map<String, List<PeerId>> peers();
 

@@ -109,10 +109,11 @@ public class Health implements Extension {
   }
 
   /**
-   * Asks the peers on this node for their problems. The result omits a group of {@code ClusterRaft}
-   * while the group is being bootstrapped, or while the application has registered the group's
-   * state machine on too few nodes for a quorum. Such a group waits on all nodes at once, so
-   * including it would make all nodes fail the check.
+   * Asks the peers on this node for their problems. The result omits a group that runs one of the
+   * application's state machines through {@code ClusterRaft} in two cases: while the group is being
+   * bootstrapped, and while the application has registered the state machine on too few nodes for a
+   * quorum. Such a group waits on all nodes at once, so including it would make all nodes fail the
+   * check.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
@@ -153,10 +154,12 @@ public class Health implements Extension {
   }
 
   /**
-   * Returns true if the peer cannot reach a quorum, and the library has chosen the nodes of the
-   * peer's group. For such groups, the library adds a {@linkplain #require condition} ({@code
-   * QuorumCondition}) that considers the groups together and decides whether a missing quorum makes
-   * the node unready. The checks then ignore the peer and rely on that condition.
+   * Returns true if the peer cannot reach a quorum, and a separate {@linkplain #require condition}
+   * is responsible for that problem. The checks then ignore the peer.
+   *
+   * <p>The library adds this condition ({@code QuorumCondition}) for the groups whose replicas it
+   * places on nodes automatically, such as those of the event store. The condition considers these
+   * groups together, and decides whether a missing quorum makes the node unready.
    */
   private boolean isLeftToCondition(Explanation peer) {
     return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()

@@ -167,11 +167,14 @@ public final class EventStore {
    * Calls {@link HybridClock#keepBias} once a second until the actor system terminates.
    *
    * <p>The clock derives the offsets of writes (their positions in the order of all writes to the
-   * event store) from the time. After the cluster has run with clocks that were ahead, the highest
-   * known offset is far ahead of the time. The clock then adds about that distance to the time, as
-   * a <em>bias</em>, so that offsets still advance with the time. All nodes must use the same bias.
-   * On idle nodes, the distance and the bias would shrink, at different moments on different nodes.
-   * The periodic call prevents this by advancing the highest known offset.
+   * event store) from the current time. After the cluster has run with clocks that were ahead, the
+   * highest known offset is far ahead of the current time. The clock then adds about that distance
+   * to the time, as a <em>bias</em>, so that offsets still advance with the time. All nodes must
+   * use the same bias.
+   *
+   * <p>On an idle node, the highest known offset would stand still while the time catches up. The
+   * bias would therefore shrink, at different moments on different nodes. The periodic call
+   * prevents this by advancing the highest known offset.
    */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(

@@ -16,9 +16,10 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * Starts the {@link Node} together with the actor system, if the configuration files that the
- * application includes require a node (see {@link IncludedConfigs}). {@code reference.conf} lists
- * this class as a library extension, so every actor system loads it.
+ * Starts the {@link Node}, which runs this library's services in an actor system, together with
+ * that actor system. Whether a node is needed depends on which of the library's configuration files
+ * the application includes (see {@link IncludedConfigs}). {@code reference.conf} lists this class
+ * as a library extension, so every actor system loads it.
  *
  * <p>Starting the node on first use would not be enough. A node must run its replicas (the members
  * of Raft groups that the library has placed on it) even if no persistent actor runs on it. In

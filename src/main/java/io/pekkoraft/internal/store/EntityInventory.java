@@ -6,11 +6,12 @@ import java.util.Optional;
 
 /**
  * A summary, without payloads, of what one entity has stored. It is the result of {@link
- * EventRequest.Inspect}, which also requests that a range of the entity's events be examined.
- * Repair operations, such as deleting an entity or replacing an event, use the summary to check
- * their preconditions and to determine which projections they affect. An offset is the position of
- * a write in the order of all writes to the event store. A {@link Feed} is the sequence of entries
- * that one query reads, such as the events with one tag or the changes of durable states.
+ * EventRequest.Inspect}. That request specifies a range of the entity's events, which {@code
+ * lastOffsets}, {@code unreadTo} and {@code lastGap} describe. Repair operations, such as deleting
+ * an entity or replacing an event, use the summary to check their preconditions and to determine
+ * which projections they affect. An offset is the position of a write in the order of all writes to
+ * the event store. A {@link Feed} is the sequence of entries that one query reads, such as the
+ * events with one tag or the changes of durable states.
  *
  * @param version an opaque value that changes whenever the entity gets a new event, a different
  *     newest snapshot or a new durable state, or is repaired
@@ -22,9 +23,10 @@ import java.util.Optional;
  * @param writtenAt the latest timestamp among the entity's last event, its snapshots and its
  *     durable state, in milliseconds since 1970, or 0 if the entity has no such data
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
- * @param repairedAt the offset of the entity's last repair, or 0. A reset of the sequence numbers
- *     also counts as a repair. Some requests, such as saving a snapshot, are rejected if their
- *     sender read the entity before that repair; see {@link EventRequest.Fenced}
+ * @param repairedAt the offset of the entity's last repair, or 0. An operator can make the sequence
+ *     numbers of a deleted entity start at 1 again, which also counts as a repair. Some requests,
+ *     such as saving a snapshot, are rejected if their sender read the entity before that repair;
+ *     see {@link EventRequest.Fenced}
  * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
  *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
  *     EventRequest.Inspect#events}), and the durable state or the record of its deletion
@@ -32,7 +34,8 @@ import java.util.Optional;
  *     oldest. If a size limit was reached, the events up to this offset are missing from {@code
  *     lastOffsets}, so the caller must assume that they may have any tag
  * @param lastGap the highest sequence number in the requested range that has no event although an
- *     earlier event in the range exists, or 0 if no such number was found
+ *     earlier event in the range exists, or 0 if no such number was found. A number has no event
+ *     if, for example, the journal rejected that event
  */
 public record EntityInventory(
     IdSummary summary,

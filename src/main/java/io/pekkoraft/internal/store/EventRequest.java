@@ -406,8 +406,12 @@ public sealed interface EventRequest<R> {
 
   /**
    * Reads the data with which an entity's recovery starts: the newest snapshot that matches the
-   * criteria, and the first page of the events after that snapshot. The page ends before the first
-   * event that is larger than 32 KiB, so the page may be empty even though more events follow.
+   * criteria, and the first page of the events after that snapshot. Including these events saves
+   * the recovery a round trip.
+   *
+   * <p>The page ends before the first event whose payload is so large that the store splits it into
+   * pieces (more than 32 KiB). The page may therefore be empty even though more events follow. The
+   * remaining events, including the large ones, are read with {@link Replay}.
    */
   record Recover(String persistenceId, SnapshotCriteria criteria)
       implements EntityRead<LoadedEntity>, Load {
@@ -501,14 +505,16 @@ public sealed interface EventRequest<R> {
    * old state in memory fails with a {@link SequenceConflict} on its next write. The result is the
    * new highest sequence number.
    *
+   * <p>The deletion itself counts as a repair, unless {@code repairedAt} is {@link #UNFENCED} or
+   * {@code keepsState} is true. Counting it as a repair prevents an actor that recovered before the
+   * deletion from saving a snapshot of the deleted state (see {@link Fenced}).
+   *
    * @param expectedSequenceNr the highest sequence number that the entity must have. It is checked
    *     only if {@code expectedVersion} is empty
    * @param expectedVersion the {@link EntityInventory#version} that the entity must have. Unlike
    *     the sequence number, the version also detects new snapshots and durable states
    * @param keepsState true to keep a durable state that has the same persistence id
-   * @param repairedAt see {@link Fenced#repairedAt}. If the value is not {@link #UNFENCED} and
-   *     {@code keepsState} is false, the deletion is itself recorded as a repair. An actor that
-   *     recovered before the deletion then cannot save a snapshot of the deleted state
+   * @param repairedAt see {@link Fenced#repairedAt}
    * @param isRemoval true if projections that start later must ignore the entity, as after the
    *     operator commands {@code delete-entity} and {@code erase}. If false, such projections
    *     report the deleted events as a <em>gap</em>, which means that the events left the database
@@ -829,14 +835,18 @@ public sealed interface EventRequest<R> {
    * that starts at that time. The offsets may form several ranges, because clocks can be set back.
    * All times are in microseconds since 1970.
    *
+   * <p>The true time of a write is unknown if the clocks were wrong when it was made. The group
+   * treats such a write as if it had been made at the latest possible time, which is the next time
+   * at which the whole cluster started or its clocks jumped. See {@code TimeSearch} for details.
+   *
    * @param slice any slice of the group
-   * @param presentMicros the sender's highest estimate of the current time. The group uses it to
-   *     recognize writes that were made while the clocks were ahead, because their times lie in the
-   *     future
-   * @param baselineStart the time at which the nodes started or their clocks last jumped ({@link
-   *     ClusterClock.Moment#baselineStart}). If the clocks were wrong just before that, the group
-   *     treats the writes of that period as if they had been made at this time, which is the latest
-   *     possible one
+   * @param presentMicros the current time on the sender's node. Shortly after a jump of the clocks,
+   *     this is the later of the time with the jump and the time without it. If the time of a write
+   *     is well beyond this value, the group concludes that the clocks were wrong when the write
+   *     was made
+   * @param baselineStart the most recent time at which the whole cluster started or its clocks
+   *     jumped ({@link ClusterClock.Moment#baselineStart}). The group stores such times only along
+   *     with its writes, so it may not know the most recent one
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
@@ -858,19 +868,20 @@ public sealed interface EventRequest<R> {
    * @param slice any slice of the group
    * @param numbers the range of sequence numbers to read. It applies only to {@link
    *     Feed.Kind#EVENTS_BY_ID}
-   * @param seen the offset from which the query has resumed. The request fails with a {@link
-   *     SequenceConflict} if this offset is beyond the group's last offset or is known not to be
-   *     part of the group's history, for example because a restore has discarded its write. An
-   *     offset that a migration has imported is not checked
+   * @param seen the offset from which the query has resumed, or 0. Unlike {@code after}, it selects
+   *     no entries and is only validated. The request fails with a {@link SequenceConflict} if this
+   *     offset is beyond the group's last offset or is known not to be part of the group's history,
+   *     for example because a restore has discarded its write. An offset that was imported from
+   *     another kind of journal is not checked
    * @param maxBytes the size limit of the page. Regardless of this limit, the first entry may have
    *     up to {@link FeedPage#MAX_BYTES} bytes
    * @param isForProjection true if the page includes deleted events that are retained for
    *     projections, and reports a {@linkplain FeedPage#hasGap gap} if deleted events are no longer
    *     in the database
    * @param removedTo lets a new projection ignore the entities that were deleted before it started.
-   *     The value is the store's last offset at that time, or 0 to ignore no entity. If a {@link
-   *     DeleteEntity} with {@code isRemoval} deleted an entity at or before this offset, the page
-   *     omits the entity's events, and does not report them as a gap
+   *     The value is the store's last offset when the projection started, or 0 to ignore no entity.
+   *     If a {@link DeleteEntity} with {@code isRemoval} deleted an entity at or before this
+   *     offset, the page omits the entity's events, and does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -938,8 +949,9 @@ public sealed interface EventRequest<R> {
    * @param after the offset after which writes are reported. The result lists the topics of those
    *     writes, which identify the feeds that may have new entries
    * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Each offset contains a time
-   *     (see {@link Offsets}), and the time in this value must not lie in the future. The group
-   *     advances its clock to this value, so all its later offsets would be in the future too
+   *     (see {@link Offsets}), and the group advances its clock to the time in this value. That
+   *     time must not lie in the future, because the group's next offsets would then lie in the
+   *     future too
    * @param waits true if the writer delays the reply for a limited time until the condition in
    *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
    *     that does not wait is linearizable

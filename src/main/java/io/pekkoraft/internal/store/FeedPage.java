@@ -9,14 +9,14 @@ import java.util.Optional;
  * by offset (the position of a write in the order of all writes). A page is the result of an {@link
  * EventRequest.Fetch}.
  *
- * @param readTo the offset up to which the feed has been read. The group has no entry of the feed
- *     between the end of {@code entries} and this offset, so the next page starts after it
+ * @param readTo the offset up to which the feed has been read, and after which the next page
+ *     starts. The group has no entry of the feed between the end of {@code entries} and this offset
  * @param end the offset of the group's last write at the time when the page was read
  * @param nextBytes the size of the next entry if that entry did not fit into the page, and
  *     otherwise 0
  * @param hasGap true if an event of the feed after the start of this page has been deleted and
  *     swept (physically removed), so that the reader will miss it. The event may belong to this
- *     page or to a later page. The flag is set only for the request of a projection
+ *     page or to a later page. The flag is always false unless the reader is a projection
  */
 public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes, boolean hasGap) {
   /**

@@ -10,8 +10,9 @@ import java.util.Optional;
  * The requests with which the consumer of a {@link Feed} finds out which entries it still has to
  * read, where an event is located, and which of its unread events are no longer stored. A feed is
  * the sequence of entries that one query reads, ordered by offset (the position of a write in the
- * order of all writes). Projections are the only users of these requests. They are nevertheless
- * part of the store, because they read only the store's own data about events.
+ * order of all writes). An entry is an event, the latest change of a durable state, or a
+ * persistence id. Projections are the only users of these requests. They are nevertheless part of
+ * the store, because they read only the store's own data about events.
  *
  * <p>The store deletes events in two steps. A deletion only hides the events, and a background
  * <em>sweep</em> later drops their keys from the database. If events are swept before a projection
@@ -45,9 +46,10 @@ public final class FeedRequests {
    * with the tag {@code tag}, and also events with at least one of {@code otherTags}. If the group
    * cannot determine this with a limited number of reads, the answer is true.
    *
-   * <p>A projection asks this if it starts to read {@code tag} later than {@code otherTags}. It
-   * ignores an entity that was removed in between only under {@code tag}, so it could receive just
-   * a part of that entity's events.
+   * <p>A projection asks this if it starts to read {@code tag} later than {@code otherTags},
+   * because it decides separately for each tag which removed entities to ignore. Suppose that an
+   * entity was removed between the two starts. The projection then receives the entity's events for
+   * {@code otherTags}, but not for {@code tag}. The answer true therefore counts as a gap.
    *
    * @param slice any slice of the group to ask
    * @param after the lower bound for the offset of the removal, exclusive

@@ -19,11 +19,11 @@ import java.util.Optional;
  * @param topic the hash of the feed's {@code FeedTopic}, which identifies the kind and name of the
  *     feed
  * @param maxSlice the last slice of the feed, inclusive
- * @param fetch the request that the query would send after a write to its feed. If the feed has
- *     changed, the writer may execute this request when it answers the watch. The reply to a watch
- *     also reports the group's last offset, and the resulting page includes no entries above that
- *     offset. The value is empty if the query is unlikely to use the resulting page, for example
- *     because it is still catching up
+ * @param fetch the request with which the query would read a page of new entries, or empty if the
+ *     query is unlikely to use that page, for example because it is still catching up. If the feed
+ *     has changed, the writer may execute this request and include the page in its reply to the
+ *     watch. That reply also reports the group's last offset, and the page has no entries above
+ *     that offset
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {

@@ -4,16 +4,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The reply of an event group (a Raft group that stores a share of the event store's entities) to a
- * <em>watch</em> ({@link EventRequest.Watch}), with which a reader asks whether there are new
- * events. It comes from the group's <em>writer</em>, the actor that serves requests on the leader's
- * node. A watch may have {@linkplain FeedSubscription subscriptions}, each of which names the
- * <em>feed</em> (the sequence of entries) that one query reads.
+ * The reply to a <em>watch</em> ({@link EventRequest.Watch}), with which a reader asks an event
+ * group whether it has new events. An event group is a Raft group that stores a share of the event
+ * store's entities. The reply comes from the group's <em>writer</em>, the actor that serves
+ * requests on the leader's node.
  *
- * <p>A query merges the events of all groups by offset (the position of a write in the order of all
- * writes), so it must also know which offsets can no longer appear. The <em>watermark</em> provides
- * this. For example, if the last offset is 80 and the watermark is 100, the reader fetches this
- * group's events up to 80, and may then deliver the events of other groups up to 100.
+ * <p>A <em>feed</em> is the sequence of events, durable states or persistence ids that one query
+ * reads, such as all events with one tag. A watch may have {@linkplain FeedSubscription
+ * subscriptions}, each of which names the feed of one query.
+ *
+ * <p>A query merges the events of all groups by offset (the position in the order of all writes),
+ * so it must also know which offsets can no longer appear. The <em>watermark</em> provides this.
+ * For example, if the last offset is 80 and the watermark is 100, the reader fetches this group's
+ * events up to 80, and may then deliver the events of other groups up to 100.
  *
  * @param watermark the offset at or below which the group will commit no further write
  * @param lastOffset the offset of the last committed write. It is at most the watermark
@@ -26,14 +29,15 @@ import java.util.Optional;
  *     query therefore reads on to the boundary. The value is valid only if the watermark has
  *     reached {@code atLeast}
  * @param topics the hashes of the tags, entity types and persistence ids that were written after
- *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. It is
- *     absent if the writer no longer remembers these writes, in which case all queries must fetch.
- *     It is also absent in the reply to a selective watch, which waits only for its subscribed
- *     feeds
- * @param updates either one update for each subscription of the watch, in the order of the
- *     subscriptions, or an empty list. An update tells whether the feed has changed, and may
- *     contain its new entries. If the list is empty, {@code topics} also applies to the subscribed
- *     feeds
+ *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. The value
+ *     is absent if the writer no longer remembers these writes. It is also absent if the watch
+ *     waits only for writes to its subscribed feeds. Without the value, every query must fetch,
+ *     unless {@code updates} shows that its feed is unchanged
+ * @param updates one update for each subscription of the watch, in the order of the subscriptions.
+ *     An update tells whether the feed has changed, and may contain what was added to the feed. The
+ *     list is empty if the watch did not wait for the next write, or if the writer no longer
+ *     remembers all writes after {@code after}. The queries with a subscription then use {@code
+ *     topics} to decide whether to fetch, as the other queries do
  */
 public record GroupProgress(
     long watermark,

@@ -31,10 +31,10 @@ public final class Offsets {
    * The step size of the clock bias, in microseconds. The <em>bias</em> is an amount that is added
    * to the actual time when offsets are created, and is normally 0.
    *
-   * <p>Offsets never decrease. If a clock fault has moved them far ahead, they would therefore stop
-   * following the time until it has caught up. The bias closes that distance. It is a multiple of
-   * this step, so that all nodes derive the same bias from slightly different offsets. See {@code
-   * HybridClock}.
+   * <p>Offsets never decrease. If a clock fault has moved them far ahead, they would stop advancing
+   * with the clock until the actual time has reached them. The bias prevents this by raising the
+   * time to about the level of the offsets. It is a multiple of this step, so that all nodes derive
+   * the same bias from slightly different offsets. See {@code HybridClock}.
    */
   public static final long BIAS_STEP_MICROS = 20_000_000;
 
@@ -83,11 +83,12 @@ public final class Offsets {
   }
 
   /**
-   * Returns the offset after which a new store starts to assign offsets if it has imported an
-   * export that ends at {@code exportedTo}. The old store may have kept running after the export,
-   * and a projection may have stored one of its later offsets. The new store therefore skips the
-   * offsets of the following 30 days, so that it can recognize and reject such an offset. If {@code
-   * exportedTo} is below {@link #IMPORT_LIMIT}, it contains no time, and is returned unchanged.
+   * Returns the offset after which a new store starts to assign offsets if it was filled from an
+   * old store's export that ends at {@code exportedTo}. The old store may have kept running after
+   * the export, and a projection may have stored one of its later offsets. The new store therefore
+   * skips the offsets of the following 30 days, so that it can recognize and reject such an offset.
+   * If {@code exportedTo} is below {@link #IMPORT_LIMIT}, it contains no time, and is returned
+   * unchanged.
    */
   public static long reservedAfter(long exportedTo) {
     return isImported(exportedTo)
@@ -163,7 +164,8 @@ public final class Offsets {
    * returns that offset. Queries read only up to the last offset that the group has assigned, so
    * they would miss a write with a higher offset.
    *
-   * @param imported the original offset, of either kind that {@link #isImportable} allows
+   * @param imported the original offset. Despite the name, it may also be above {@link
+   *     #IMPORT_LIMIT} (see {@link #isImportable})
    * @param assigned the offset that the write would get if it did not keep its original offset
    * @throws SequenceConflict if {@code imported} is not below {@code assigned}
    */

@@ -28,8 +28,9 @@ public enum SizeLimit {
   /**
    * The limit for one snapshot. Besides memory, there is a second reason for this limit. A large
    * snapshot is stored in pieces of 32 KiB, each under its own key, and a single Raft command must
-   * be able to delete all these keys. For a snapshot of the maximum size, these deletions take
-   * about 52 KiB (2,304 keys at 23 bytes each).
+   * be able to delete all these keys. Whatever the settings, a command of the event store has room
+   * for at least 63 KiB of changes. The deletions for a snapshot of the maximum size fit into that
+   * room: they take about 52 KiB (2,304 keys at 23 bytes each).
    */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
   /**

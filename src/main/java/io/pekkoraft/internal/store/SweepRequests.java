@@ -20,9 +20,9 @@ public final class SweepRequests {
    * The result of a sweep of one persistence id, which reports whether any deleted data is still
    * stored.
    *
-   * @param isComplete true if the keys of all deleted data have been removed. If the id had a
-   *     durable state (Pekko's alternative to events) that was deleted, the sweep must also no
-   *     longer be waiting for a projection to process that deletion
+   * @param isComplete true if the keys of all deleted data have been removed. The value is also
+   *     false while the sweep waits for a projection to process the deletion of the id's durable
+   *     state (Pekko's alternative to events)
    * @param holders the projections for which the sweep is waiting. The list is empty if the sweep
    *     is complete, or if it has only reached its size limit and must be repeated for the
    *     remaining keys

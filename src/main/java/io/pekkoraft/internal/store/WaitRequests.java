@@ -37,8 +37,8 @@ public final class WaitRequests {
    * @param awaited the offset that a projection instance must commit before the answer can change.
    *     It is empty if the reader is not waiting for the offset of a particular instance, for
    *     example because the instance has not started. The writer then evaluates the request again
-   *     after each write of the projection that may change more than offsets, such as the start of
-   *     an instance
+   *     whenever the projection makes a write that may change more than its offsets, for example
+   *     when an instance starts
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 

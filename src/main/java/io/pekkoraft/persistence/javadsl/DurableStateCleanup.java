@@ -23,9 +23,10 @@ import org.apache.pekko.annotation.ApiMayChange;
  *
  * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
- * repeat. The reset follows the deletion, and waits until the projections have processed the
- * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
- * operation fails with an {@link IllegalStateException}, and the data stays deleted.
+ * repeat. The state is deleted first. The event store keeps deleted data for a limited time if a
+ * projection has not processed it yet, and the reset waits for such projections. If they do not
+ * catch up within {@code pekko-raft.persistence.timeout}, the operation fails with an {@link
+ * IllegalStateException}, and the data stays deleted.
  *
  * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
  * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code

@@ -21,15 +21,16 @@ import org.apache.pekko.persistence.SnapshotMetadata;
  * new EventSourcedCleanup(system).deleteAll("Cart|17", false);
  * }</pre>
  *
- * Stop an actor before you delete data that it needs. This class does not check whether an entity
- * can still recover after the deletion, or whether a projection still needs the data. The command
- * {@code ctl cleanup} of the command-line tool does make such checks.
+ * Stop an actor before you delete data that it needs. Before it deletes data, this class does not
+ * check whether the entity can still recover afterward, or whether a projection still needs the
+ * data. The command {@code ctl cleanup} of the command-line tool does make such checks.
  *
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
- * repeat. The reset follows the deletion, and waits until the projections have processed the
- * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
- * operation fails with an {@link IllegalStateException}, and the data stays deleted.
+ * repeat. The reset is a separate step after the deletion. The store retains deleted events for
+ * projections for a limited time, and the reset waits until the projections have processed these
+ * events. If they do not catch up within {@code pekko-raft.persistence.timeout}, the operation
+ * fails with an {@link IllegalStateException}, and the data stays deleted.
  *
  * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
  * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code

@@ -57,10 +57,10 @@ public interface RaftReadJournal
   /**
    * Returns the highest sequence number of a persistence id, or empty if no event has been written
    * for the id. Deleting only events, as {@link EventSourcedCleanup#deleteEventsTo} does, leaves
-   * the result unchanged. The result becomes empty if the entity is deleted as a whole, which
-   * {@link EventSourcedCleanup#deleteAll(String, boolean)} does unless the id also has a durable
-   * state. It also becomes empty if a cleanup resets the id's sequence numbers so that they restart
-   * at 1.
+   * the result unchanged. The result becomes empty if the entity is deleted as a whole, or if a
+   * cleanup resets the id's sequence numbers so that they restart at 1. {@link
+   * EventSourcedCleanup#deleteAll(String, boolean)} deletes the entity as a whole only if the id
+   * has no durable state, not even a deleted one.
    *
    * <p>With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
@@ -80,7 +80,8 @@ public interface RaftReadJournal
    * order. Unlike a merge of separate queries for each type, this query can be resumed from the
    * offset of any event that it has delivered.
    *
-   * @param entityTypes 1 to 64 distinct entity types. Their order and any duplicates are ignored
+   * @param entityTypes 1 to 64 entity types, in any order. A type that is listed several times
+   *     counts once
    * @param maxSlice the last slice of the range, inclusive
    * @throws IllegalArgumentException if the number of entity types or the slices are out of range
    */

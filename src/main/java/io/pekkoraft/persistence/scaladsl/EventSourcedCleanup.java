@@ -27,9 +27,11 @@ import scala.jdk.javaapi.OptionConverters;
  *
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
- * repeat. The reset follows the deletion, and waits until the projections have processed the
- * deleted data. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
- * operation fails with an {@link IllegalStateException}, and the data stays deleted.
+ * repeat. The reset is a separate step after the deletion. For a limited time, the store keeps
+ * deleted events readable for projections that have not processed them yet. The reset waits until
+ * these projections have caught up. If they do not catch up within {@code
+ * pekko-raft.persistence.timeout}, the operation fails with an {@link IllegalStateException}, and
+ * the data stays deleted.
  *
  * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
  * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code
@@ -169,8 +171,8 @@ public final class EventSourcedCleanup {
    * id is kept. If the id has never had a durable state, queries for persistence ids no longer list
    * the id.
    *
-   * <p>The deletion consumes one sequence number, so the next write of an actor that is still
-   * running fails.
+   * <p>The deletion itself takes the next sequence number, as an event would. An actor that is
+   * still running tries to use the same number, so its next write fails.
    *
    * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1
    */

@@ -217,10 +217,11 @@ public final class RaftProjection {
    *
    * <p>An operator can delete a whole entity with {@code ctl delete-entity} or {@code ctl erase} of
    * the command-line tool. A projection that starts afterward normally ignores that entity, so the
-   * deletion causes no gap. However, a projection cannot ignore the entity if it continues earlier
-   * work, which may include some of the entity's events. This applies to a projection with an
-   * {@linkplain #withInitialOffset initial offset}. It also applies to the rebuild of a projection
-   * without a view, because such a rebuild does not discard the handler's earlier results.
+   * deletion causes no gap. The deletion can still cause a gap if the projection continues earlier
+   * work, because that work may already reflect some of the entity's events. This is the case for a
+   * projection with an {@linkplain #withInitialOffset initial offset}. It is also the case for the
+   * rebuild of a projection without a view, because such a rebuild does not discard the handler's
+   * earlier results.
    *
    * @return a source provider to pass to the factory methods of this class
    */

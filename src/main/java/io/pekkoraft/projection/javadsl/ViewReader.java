@@ -57,8 +57,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>A row whose indexed value changes may be delivered at both its old and its new position, or
  *       at neither.
  *   <li>If the handler's changes for one envelope are too large for one Raft command, all methods
- *       except {@link #stream} see either all or none of these changes. Reads wait while such
- *       changes are applied.
+ *       except {@link #stream} see either all or none of these changes. A stream may see only some
+ *       of them. Reads wait while such changes are applied.
  *   <li>If a rebuild of the view (in which the projection processes all events again) completes and
  *       replaces the rows, the next part or page contains the new rows.
  * </ul>
@@ -99,9 +99,9 @@ public final class ViewReader<R> {
   /**
    * Waits until the view includes an event, so that all reads that start afterward, on any node,
    * see the effect of the event. The method also waits for the entity's earlier events, even if
-   * they have other tags. For those events, it considers only the tags and entity types that the
-   * projection has already started to read. An event that the projection's source or handler
-   * ignores counts as included. Canceling the result stops the wait.
+   * they have other tags. It does not wait for an earlier event if the projection has not yet
+   * started to read that event's entity type or any of its tags. An event that the projection's
+   * source or handler ignores counts as included. Canceling the result stops the wait.
    *
    * <p>The result fails with one of these exceptions:
    *

@@ -166,10 +166,11 @@ public final class RaftProjection {
    * <p>The result of {@code offset} is stored immediately, even if it is empty, so the old table is
    * needed only for the first start. The initial offset does not apply after a rebuild (in which
    * the projection processes all events again) or after Pekko's {@code
-   * ProjectionManagement.clearOffset}. The instance then starts with the first envelope. The
-   * initial offset also does not apply to slices that the instance takes over from another
-   * instance, which continue from that instance's offset. A view that starts after an initial
-   * offset has missed the earlier events, so the projection's status reports it as incomplete.
+   * ProjectionManagement.clearOffset}. The instance then starts with the first envelope. If you
+   * change the slice ranges, an instance may take over slices from another instance. These slices
+   * continue from the other instance's offset, not from the initial offset. A view that starts
+   * after an initial offset has missed the earlier events, so the projection's status reports it as
+   * incomplete.
    *
    * @param offset a function that looks up the initial offset. It is no longer called once its
    *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
@@ -194,10 +195,11 @@ public final class RaftProjection {
    *
    * <p>An operator can delete a whole entity with {@code ctl delete-entity} or {@code ctl erase} of
    * the command-line tool. A projection that starts afterward normally ignores that entity, so the
-   * deletion causes no gap. However, a projection cannot ignore the entity if it continues earlier
-   * work, which may include some of the entity's events. This applies to a projection with an
-   * {@linkplain #withInitialOffset initial offset}. It also applies to the rebuild of a projection
-   * without a view, because such a rebuild does not discard the handler's earlier results.
+   * deletion causes no gap. However, the deletion does cause a gap if the projection continues
+   * earlier work, because that work may include some of the entity's events. This applies to a
+   * projection with an {@linkplain #withInitialOffset initial offset}. It also applies to the
+   * rebuild of a projection without a view, because such a rebuild does not discard the handler's
+   * earlier results.
    *
    * @return a source provider to pass to the factory methods of this class
    */

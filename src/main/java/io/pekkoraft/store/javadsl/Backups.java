@@ -161,9 +161,10 @@ public final class Backups {
 
   /**
    * Requests a new base backup (a full backup from which a restore starts) in the archive, and
-   * records the request in the audit log. A recent base backup shortens later restores. Deleted
-   * data that was erased (removed from the nodes' files) before this call expires from the archive
-   * when the new base backup is as old as {@code pekko-raft.archive.retention}.
+   * records the request in the audit log. A recent base backup shortens later restores. The archive
+   * may still contain deleted data that was erased (removed from the nodes' files) before this
+   * call. That data expires from the archive when the new base backup is as old as {@code
+   * pekko-raft.archive.retention}.
    *
    * @return a stage that completes when the archive has recorded the request, which then survives
    *     restarts. The base backup itself is taken later, in the background. The stage fails with a

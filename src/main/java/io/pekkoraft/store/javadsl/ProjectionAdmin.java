@@ -51,8 +51,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  *
  * <p>A projection is identified by the name in its {@code ProjectionId}. It consists of
  * <em>instances</em>, such as one for each tag or range of slices, which are identified by the key
- * in their {@code ProjectionId}. Running instances react to a change within about one second. A
- * <em>rebuild</em> makes a projection process all events again; see {@link #rebuild}.
+ * in their {@code ProjectionId}. Running instances notice a pause or a rebuild within about one
+ * second. A <em>rebuild</em> makes a projection process all events again; see {@link #rebuild}.
  *
  * <p>This class is thread-safe, and callbacks on the returned stages may block. A stage fails with
  * a {@link NoSuchElementException} if the projection, instance, view or table does not exist, and
@@ -292,9 +292,12 @@ public final class ProjectionAdmin {
   /**
    * Allows a release of the application with a lower {@linkplain
    * io.pekkoraft.projection.View#withVersion view version} to overwrite rows that a higher version
-   * has written. Each overwritten row loses the fields that the older release does not declare.
-   * Call this method after rolling back a deployment, when no node runs the newer release any more.
-   * Rows are protected again as soon as an instance with a higher version starts.
+   * has written. Normally such rows are protected: an instance with a lower version fails when it
+   * reads or changes them.
+   *
+   * <p>Each overwritten row loses the fields that the older release does not declare. Call this
+   * method after rolling back a deployment, when no node runs the newer release any more. Rows are
+   * protected again as soon as an instance with a higher version starts.
    */
   public CompletionStage<Done> rollBack(String name) {
     return forCaller(
@@ -340,10 +343,10 @@ public final class ProjectionAdmin {
                 return gaps.accept();
               }
               // No deleted events that the rebuild needs were found, but the check covers only the
-              // tags and entity types that the store knows so far. An instance may read other tags
-              // or types, if it has not managed to start yet or if it adds an entity type. For a
-              // forced rebuild, record the operator's consent, so that such an instance may start
-              // even if it finds deleted events.
+              // tags and entity types that the store knows so far. The store does not know what an
+              // instance reads until the instance has started, and a later start may add an entity
+              // type. For a forced rebuild, record the operator's consent, so that an instance with
+              // such a new tag or type may start even if it finds deleted events.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -399,11 +402,11 @@ public final class ProjectionAdmin {
    * <p>The result fails with an {@link IllegalStateException} in these cases:
    *
    * <ul>
-   *   <li>The instance may still be running.
+   *   <li>The instance is running, or its state is unknown.
    *   <li>A running instance reads other slices of the same entity type, so that type is still in
    *       use. Instead, start an instance that takes over this instance's slices.
-   *   <li>No other instance reads a different tag or entity type. To remove the whole projection,
-   *       use {@link #drop} instead.
+   *   <li>The projection reads no tag or entity type other than those of this instance. To remove
+   *       the whole projection, use {@link #drop} instead.
    *   <li>A rebuild is in progress.
    *   <li>The instance has unprocessed events, and {@code force} is false.
    * </ul>
@@ -474,11 +477,13 @@ public final class ProjectionAdmin {
   /**
    * Sets the offset of a paused instance, so that the instance continues after that offset when it
    * is resumed. The instance misses or repeats all events between its old offset and the new
-   * offset. The change is recorded in the list that the command {@code ctl skipped} shows.
+   * offset. The change is recorded in the list that the command {@code pekko-raft ctl skipped}
+   * shows.
    *
    * <p>Offsets are normally not consecutive, so adding 1 to an offset rarely skips an event. To
-   * catch that mistake, this method rejects a higher offset that is still below the offset of the
-   * instance's next event. To skip an event on which the instance fails, use {@link #skip}.
+   * catch that mistake, this method rejects an offset that lies between the instance's current
+   * offset and the offset of its next event. To skip an event on which the instance fails, use
+   * {@link #skip}.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the value of a {@code Sequence} offset of this event store, or 0 for the

@@ -34,10 +34,10 @@ import org.apache.pekko.annotation.ApiMayChange;
  * }</pre>
  *
  * If the configuration has {@code include "pekko-raft-persistence"}, the event store starts with
- * the actor system. If it includes {@code "pekko-raft-cluster"} without that file, the cluster has
- * no event store, and the methods that need the store throw an {@link IllegalStateException}. If it
- * includes neither file, the first method that needs the store starts it, and blocks while the
- * node's data directory is opened. {@link #backups} never starts the store.
+ * the actor system. If it includes only {@code "pekko-raft-cluster"}, the cluster has no event
+ * store, and the methods that need the store throw an {@link IllegalStateException}. If it includes
+ * neither, the first method that needs the store starts it, and blocks while the node's data
+ * directory is opened. {@link #backups} never starts the store.
  *
  * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
  * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an
@@ -65,9 +65,9 @@ public final class RaftStore implements Extension {
    * application can serve the entities of the other groups. Persistent actors may be started before
    * the store is ready.
    *
-   * @return a stage whose callbacks may block. It fails with an {@link IllegalStateException} if
-   *     this node must not use the store, for example because its data directory belongs to another
-   *     cluster
+   * @return a stage whose callbacks are allowed to block. It fails with an {@link
+   *     IllegalStateException} if this node must not use the store, for example because its data
+   *     directory belongs to another cluster
    */
   public CompletionStage<Done> ready() {
     var node = Node.get(system);
@@ -103,10 +103,11 @@ public final class RaftStore implements Extension {
    * events of the entity that it erases.
    *
    * <p>The projection of a view (a read model) may have moved past an event without processing it,
-   * for example because it skipped the event after a failure. If that event has been deleted, the
-   * view may still have rows that the handler would have deleted for the event. The erasure then
-   * waits without a time limit until that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from
-   * the events, and the nodes log the reason. You should therefore apply a timeout to the result.
+   * for example because it skipped the event after a failure. Processing the event might have
+   * removed rows from the view. If the event has since been deleted, the view may therefore still
+   * contain data that should be erased. The erasure then waits without a time limit until that view
+   * is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events, and the nodes log the reason.
+   * You should therefore apply a timeout to the result.
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or

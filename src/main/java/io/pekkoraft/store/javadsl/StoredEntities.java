@@ -90,16 +90,21 @@ public final class StoredEntities {
    * Permanently deletes the events, snapshots and durable state of an entity. If the entity's
    * persistent actor is running, it keeps its in-memory state until its next write, which fails.
    *
-   * <p>The payloads are removed from the disks within {@code pekko-raft.event-store.erase-within}.
-   * The persistence id and its highest sequence number remain stored, and so do the {@linkplain
-   * ProjectionAdmin#deleteRow(String, String) rows of views} (read models that projections
-   * maintain) that were derived from the entity.
+   * <p>The deleted payloads stay on the disks for a while, and are physically removed within {@code
+   * pekko-raft.event-store.erase-within}. The persistence id and its highest sequence number remain
+   * stored, and so do the {@linkplain ProjectionAdmin#deleteRow(String, String) rows of views}
+   * (read models that projections maintain) that were derived from the entity.
    *
-   * <p>Existing projections still receive the deleted events that they have not processed yet, for
-   * at most half of {@code erase-within}. A projection that is created later, or a later
-   * {@linkplain ProjectionAdmin#rebuild rebuild} of a view, ignores the entity. The exception is a
-   * projection with an initial offset, which continues earlier work. For such a projection, removed
-   * events after that offset count as missed.
+   * <p>Existing projections still receive the deleted events that they have not processed yet. The
+   * store retains these events for at most half of {@code erase-within} after the deletion. A
+   * projection that has not processed them by then continues without them, and its status reports
+   * it as incomplete.
+   *
+   * <p>A projection that is created later, or a later {@linkplain ProjectionAdmin#rebuild rebuild}
+   * of a view, ignores the entity and still counts as complete. The exception is a new projection
+   * with an initial offset. It continues the work of an earlier projection, which may have
+   * processed some of the entity's events, so it cannot ignore the entity. It is incomplete if
+   * events after its initial offset have already been physically removed.
    *
    * @return a stage that completes with true if the entity existed. It fails with {@link
    *     Overloaded} if the entity keeps being written concurrently
@@ -111,10 +116,12 @@ public final class StoredEntities {
   /**
    * Erases an entity from the disks of all nodes, as the GDPR may require. This method {@linkplain
    * #delete deletes} the entity, waits until each projection has processed all the entity's events,
-   * and then removes the deleted data from the files of all nodes. If the entity's last event makes
-   * the projection handlers delete the entity's rows from their views, those rows are therefore
-   * erased too. Rows that no handler deletes remain in the views. Earlier backups and the archive
+   * and then removes the deleted data from the files of all nodes. Earlier backups and the archive
    * (the continuous backup) still contain the data. It is safe to repeat the call.
+   *
+   * <p>This method does not itself delete the entity's rows from views. To erase these rows too,
+   * first let the entity persist a last event for which your projection handlers delete them. Rows
+   * that no handler deletes remain in the views.
    *
    * <p>If the projection of a view may have passed one of the entity's events without processing
    * it, for example because it skipped the event after a failure, the handler may not have deleted

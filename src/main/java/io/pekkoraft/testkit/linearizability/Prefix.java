@@ -16,9 +16,9 @@ import java.util.TreeSet;
  * @param before the prefix without its last operation, or null if this prefix is empty
  * @param last the last operation, or null if this prefix is empty
  * @param state the state of the state machine after the last operation
- * @param pending the operations that may come next. Of the operations with a known result that are
- *     not in this prefix, these are the ones that were called before any of them returned. They are
- *     sorted in the order in which they returned
+ * @param pending the operations that may come next. An operation is pending if it has a known
+ *     result, is not in this prefix, and was called before every other such operation returned. The
+ *     operations are sorted in the order in which they returned
  * @param everPending the number of operations that are pending now or were pending earlier. This is
  *     the index of the next operation to become pending, in the order of calls
  * @param unknown the operations with an unknown outcome that this prefix assumes to have taken

@@ -144,10 +144,12 @@ final class Search<S> {
   }
 
   /**
-   * Extends the prefix by a pending read whose recorded result matches the prefix's state. If there
-   * is such a read, no other extension needs to be tried, because a read does not change the state.
+   * Extends the prefix by a pending read whose recorded result matches the prefix's state. An
+   * operation is <em>pending</em> if it may come next: it has a known result, is not in the prefix,
+   * and was called before every other such operation returned. If there is a matching read, no
+   * other extension needs to be tried, because a read does not change the state.
    *
-   * @return true if such a read was found
+   * @return true if a matching read was found
    */
   private boolean extendByRead(Prefix<S> prefix) {
     return prefix.pending().stream().anyMatch(next -> next.isRead() && extendBy(next, prefix));

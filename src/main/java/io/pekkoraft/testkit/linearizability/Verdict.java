@@ -3,6 +3,10 @@ package io.pekkoraft.testkit.linearizability;
 /**
  * The result of checking a {@link History} with {@link Linearizability}: the history is
  * linearizable, is not linearizable, or could not be decided within the step limit.
+ *
+ * <p>With {@link Linearizability#perKey}, the operations are grouped by a <em>key</em> that the
+ * caller chooses, and each group is checked separately. Otherwise all operations have the key
+ * {@code "all"}.
  */
 public sealed interface Verdict {
   /**

@@ -29,11 +29,12 @@ import picocli.CommandLine.Parameters;
  * data from readers, whereas an erasure removes the deleted payloads from the files of all nodes.
  * If an entity is given, the command deletes that entity first.
  *
- * <p>A <em>view</em> is a set of tables in the event store that a projection fills. A view may
- * still have rows of the deleted data if it has <em>skipped</em> a deleted event (it was told not
- * to process the event) or <em>missed</em> one (the event was removed before the view read it).
- * Without {@code --force}, the erasure waits as long as there is such a view, and reports the
- * remedies to the operator.
+ * <p>A <em>view</em> is a set of tables in the event store that a projection fills. The erasure
+ * does not delete rows of views. It relies on the projection to delete an entity's rows when the
+ * projection processes the entity's last event. The rows may therefore remain if the projection has
+ * <em>skipped</em> an event (it was told not to process the event) or <em>missed</em> one (the
+ * event was removed before the projection read it). Without {@code --force}, the erasure waits as
+ * long as there is such a view, and tells the operator to rebuild the view or to delete the rows.
  */
 @Command(
     name = "erase",
@@ -99,10 +100,10 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var cleanup = CleanupScope.ofId(CleanupScope.Data.ENTITIES, entity);
     var planned = preview(cleanup).with(Status.PLANNED);
     if (planned.isEmpty()) {
-      // There is nothing to delete, so the entity is either already deleted or unknown. The store
-      // keeps the highest sequence number of a deleted entity, and RESET_NUMBERS would remove that
-      // number. A preview with this option therefore lists a change for a deleted entity, but not
-      // for an unknown one.
+      // There is nothing to delete, so the entity is either already deleted or unknown. A second
+      // preview tells the two apart. The store keeps the highest sequence number of a deleted
+      // entity, and the option RESET_NUMBERS removes that number. A preview with this option
+      // therefore lists a change only for a deleted entity.
       if (preview(cleanup.with(RepairOption.RESET_NUMBERS)).changes().isEmpty()) {
         throw new CommandException(
             ExitCode.FAILED, entity + " is not stored. Check the id and the namespace.");

@@ -41,9 +41,9 @@ final class ScratchDirectory {
    * The time that the shutdown hook waits after Ctrl-C for the command to stop, before the hook
    * deletes the directory. The command may be blocked on its output or on the network.
    *
-   * <p>The command can keep running until all shutdown hooks have ended. This timeout is therefore
-   * longer than that of the {@link ProgressBar}'s hook, so that the JVM exits right after the
-   * deletion. Otherwise the command could write new files after the deletion.
+   * <p>The JVM exits, and so stops the command, only when all shutdown hooks have ended. This hook
+   * must end last, because the command could otherwise write new files after the deletion. The
+   * timeout is therefore longer than that of the {@link ProgressBar}'s hook.
    */
   private static final Duration STOP_TIMEOUT = ProgressBar.CLEANUP_TIMEOUT.plusSeconds(1);
 

@@ -338,6 +338,12 @@ final class StandbyCommands {
     }
   }
 
+  /**
+   * The command {@code backup promote}. It closes the former cluster only indirectly, by recording
+   * the promotion in the archive. A node of that cluster that is still open accepts writes until it
+   * finds this record, and the new cluster may lack those writes. The operator therefore first runs
+   * {@code ctl close}, which closes the nodes directly and then uploads their remaining writes.
+   */
   @Command(
       name = "promote",
       description = {
@@ -387,6 +393,7 @@ final class StandbyCommands {
                     println("  The machine group " + name + " is as of " + it.time() + "."));
       }
       decision.warnings().forEach(this::println);
+      // Each list of peer ids is in the order of the nodes, which are sorted by name.
       shape
           .peers()
           .forEach(

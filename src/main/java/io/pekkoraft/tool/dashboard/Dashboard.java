@@ -68,7 +68,8 @@ public final class Dashboard extends AllDirectives {
 
   /**
    * Creates the route, and starts the actor that observes the group. The page also requires the
-   * server to serve {@code /kv} and the routes of {@code RaftManagement}.
+   * server to serve the demo's key-value API ({@code /kv}) and the routes of {@code
+   * RaftManagement}.
    *
    * @param peerControls true if the server serves {@code /demo/peers}, through which the page can
    *     stop and isolate peers

@@ -25,9 +25,9 @@ import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * One run of a node of the ticket office demo. The node is an actor system that joins the Pekko
- * Cluster, hosts show entities, stores replicas of the journal, and serves the web console. An
- * instance cannot be restarted: {@link TicketOfficeNodes} creates a new instance each time it
- * starts the node.
+ * Cluster, runs the entities that represent the shows, stores replicas of the journal, and serves
+ * the web console. An instance cannot be restarted: {@link TicketOfficeNodes} creates a new
+ * instance each time it starts the node.
  */
 final class TicketOfficeNode {
   static final String SYSTEM_NAME = "ticket-office";

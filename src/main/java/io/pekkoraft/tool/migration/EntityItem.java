@@ -132,10 +132,10 @@ public sealed interface EntityItem {
    * only source of a migration that yields this item is an export file (written by {@code ctl
    * export}), and the item precedes the entity's events.
    *
-   * <p>A migration copies each item in a {@link SourceRow}, which adds the persistence id and an
-   * offset (a position in the results of queries). For a head record, this is the offset at which
-   * the query for persistence ids lists the entity. The value 0 stands for the offset of the
-   * entity's first imported event.
+   * <p>A migration wraps each item in a {@link SourceRow}, which adds the persistence id and an
+   * offset (a position in the results of queries). The row of a head record holds the offset at
+   * which the query for persistence ids lists the entity. If the row's offset is 0, the entity is
+   * listed at the offset of its first imported event.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was

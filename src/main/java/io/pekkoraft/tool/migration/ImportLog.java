@@ -19,15 +19,17 @@ import java.util.UUID;
  *
  * <p>A run finishes in three steps: it records the offsets, removes the mark, and records the
  * offsets again, because the removal is itself a write. If the run is killed before the third step,
- * neither the mark nor the offsets match. The next run still uses the log if the removal may have
- * been the only write since the first step. It cannot rule out that an application has written too,
- * so it fails if it would have to change the data of any persistence id.
+ * neither the mark nor the offsets match. The next run still uses the log if the target's current
+ * offsets suggest that the removal was the only write since the first step. The offsets cannot
+ * prove that no application has written too. That run therefore fails if it would have to change
+ * the data of any persistence id.
  *
  * @param store the durable tables that contain the log
  * @param mark the identifier of this import, which the target contains while the import is
  *     unfinished (see {@link RaftStorage#mark})
  * @param source the {@link MigrationSource#identity} of the journal that is being copied
- * @param server the {@link MigrationSource#server} from which the current run reads
+ * @param server the database server from which the current run reads that journal. The server may
+ *     change between the runs of an unfinished import; see {@link MigrationSource#server}
  * @param isEndInDoubt true if the previous run appears to have been killed after it removed the
  *     mark, but before it recorded the offsets again
  */
@@ -82,9 +84,10 @@ record ImportLog(
   }
 
   /**
-   * Returns the fingerprints of the persistence ids that have been copied. Invariant: if an id is
-   * both in this table and in the event store, the event store contains exactly the rows that the
-   * id's fingerprint describes.
+   * Returns a {@link Fingerprint} for each persistence id that has been copied. A fingerprint
+   * summarizes the id's events, snapshots and durable state by counts and hashes, so that a later
+   * run can detect whether they have changed. Invariant: if an id is both in this table and in the
+   * target, the target contains exactly the data from which the id's fingerprint was computed.
    */
   FingerprintTable copied() {
     return new FingerprintTable(store.table(mark));

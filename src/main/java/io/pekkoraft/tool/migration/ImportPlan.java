@@ -19,8 +19,9 @@ import java.util.stream.Stream;
  *
  * <p>Planning has two steps. The first step compares the {@link Fingerprint}s (compact summaries of
  * each id's rows) of both sides to find the ids that differ. For these ids, the second step reads
- * only the rows that follow the rows already copied. If the fingerprint of the new rows plus the
- * target's fingerprint equals the source's fingerprint, the rows already copied are still valid.
+ * only the source's new rows, which follow the rows already copied. If the fingerprint of the new
+ * rows plus the target's fingerprint equals the source's fingerprint, the rows already copied are
+ * still valid.
  *
  * <pre>
  * change in the source since the last run   the run removes    and then copies
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
  * the id no longer has any rows             the whole id       nothing
  * </pre>
  *
- * <p>The lists of ids are kept on disk, because a source may have more ids than the heap can hold.
+ * The lists of ids are kept on disk, because a source may have more ids than the heap can hold.
  */
 final class ImportPlan {
   /**

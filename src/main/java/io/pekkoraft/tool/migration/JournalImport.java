@@ -19,7 +19,7 @@ import org.apache.pekko.Done;
  *
  * <p>Copying everything in one run would stop the application for the duration of the whole copy.
  * Copying only the rows above the highest offset copied so far would lose data, because a
- * transaction may commit a lower offset later, and a deletion leaves no row to find.
+ * transaction may commit a lower offset later, and a deletion adds no row with a new offset.
  *
  * <p>Instead, the {@link ImportLog} keeps a {@link Fingerprint} (a compact summary) of the rows
  * that were copied for each persistence id, and each run compares it with the id's fingerprint in
@@ -238,12 +238,12 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
-          // Record the offset of the last write in each of the target's Raft groups, both before
-          // and after removing the mark. Without the mark, a later run accepts the target only if
-          // these offsets show that no application has written to it. Removing the mark is itself a
-          // write, and changes the offsets. If the process is killed right after that write, the
-          // next run can tell from the offsets saved before it that this may have been the only
-          // write (see ImportLog.isEndInDoubt).
+          // Record the offset of the last write in each of the target's Raft groups. Once the mark
+          // is gone, a later run accepts the target only if these offsets show that no application
+          // has written to it. Removing the mark is itself a write, so record the offsets both
+          // before and after the removal. If the process is killed before the second save, the next
+          // run uses the offsets of the first save to check whether the removal may have been the
+          // only write since then (see ImportLog.isEndInDoubt).
           log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());

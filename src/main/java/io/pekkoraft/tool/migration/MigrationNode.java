@@ -95,7 +95,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath(METRICS_CLASS)
               // Omit the settings of the archive (the continuous backup), so that this node does
               // not back up an unfinished copy. A restore would mistake such a backup for complete
-              // data. The query plugin also keeps its default settings.
+              // data. Also omit the settings of the query plugin, which this node does not use.
+              // They may name a journal whose configuration section is not adopted.
               .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);

@@ -180,10 +180,10 @@ public final class RaftStorage {
 
   /**
    * Returns true if the removal of the mark may have been the only write since {@link #lastOffsets}
-   * returned {@code earlierOffsets}. Each offset encodes the slice (one of Pekko's 1024 partitions
-   * of the persistence ids) of the id that was written. The result is therefore true if exactly one
-   * Raft group has a new last offset, and that offset has the slice of the id under which the mark
-   * is stored.
+   * returned {@code earlierOffsets}. An offset does not identify the persistence id that was
+   * written, but it encodes that id's slice (one of Pekko's 1024 partitions of the ids). The result
+   * is therefore true if exactly one Raft group has a new last offset, and that offset has the
+   * slice of the id under which the mark is stored.
    */
   boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
     var now = lastOffsets();

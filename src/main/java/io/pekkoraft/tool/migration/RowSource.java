@@ -3,7 +3,8 @@ package io.pekkoraft.tool.migration;
 import java.util.function.Consumer;
 
 /**
- * A migration source that only has to list all its rows, in any order. Such a source is read
+ * A migration source that only has to list all its rows, in any order. A row is one stored item of
+ * a persistence id, such as an event, a snapshot or a durable state. Such a source is read
  * completely in each run of a {@link JournalImport}. A {@link RowSpool} sorts and validates the
  * rows, and computes the {@link Fingerprint}s (compact summaries of each persistence id's rows)
  * with which the import finds what has changed since the previous run.
@@ -25,8 +26,9 @@ public interface RowSource extends MigrationSource {
   }
 
   /**
-   * Returns true if a write to the source is known to be in progress, which {@link #read} cannot
-   * see yet.
+   * Returns true if a write to the source is known to be in progress. {@link #read} cannot see such
+   * a write yet, so the final run of the import uses this method as well to check that the source
+   * no longer changes.
    */
   default boolean isBeingWritten() {
     return false;

@@ -17,7 +17,7 @@ import java.util.function.BiConsumer;
 public interface SourceIndex {
   /**
    * Selects the rows of one persistence id whose sequence number or revision is greater than {@code
-   * after} and at most {@code all.last()}.
+   * after} and at most {@code all.last()}, the highest one that the scan found.
    *
    * @param all the fingerprint of all rows that the scan found for this id in the part being read
    *     (events, snapshots or durable state)

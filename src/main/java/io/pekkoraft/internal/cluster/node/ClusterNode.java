@@ -43,8 +43,8 @@ public final class ClusterNode {
   private static final String HEALTH_CHECK = "placement";
 
   /**
-   * The maximum time that the startup waits for one more of the event store's Raft groups to
-   * respond. If no further group responds within this time, the startup completes without the
+   * The maximum time that the startup waits for the next response from the event store's Raft
+   * groups. If no further group responds within this time, the startup completes without the
    * remaining groups.
    */
   private static final Duration START_PATIENCE = Duration.ofSeconds(10);

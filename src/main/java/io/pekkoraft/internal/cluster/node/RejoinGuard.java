@@ -11,17 +11,19 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Prevents a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
- * before the library's placement layer, which assigns replicas to nodes, has started.
+ * Prevents a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster.
  *
  * <p>Pekko's first seed node forms a new cluster if no other seed node responds. If that node
  * restarts during a network partition, there would be two clusters, and an entity could run in
- * both. With this library's downing provider, the placement layer decides instead when a cluster is
- * formed. This class therefore makes the first seed node try to join the other seed nodes, without
- * falling back to a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the
- * node has saved a placement table (the record of which nodes hold the replicas) in an earlier run,
- * because the node has then already belonged to a cluster. With a different downing provider, this
- * class does nothing.
+ * both. With this library's downing provider, the library's placement layer, which assigns replicas
+ * to nodes, decides instead when a cluster is formed. Pekko could form a cluster before that layer
+ * has started, so this class runs first.
+ *
+ * <p>This class makes the first seed node try to join the other seed nodes, without falling back to
+ * a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the node has saved a
+ * placement table (the record of which nodes hold the replicas) in an earlier run, because the node
+ * has then already belonged to a cluster. With a different downing provider, this class does
+ * nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}
@@ -37,11 +39,11 @@ public final class RejoinGuard {
     }
     var cluster = PekkoCluster.of(system, "");
     if (restrictsFirstSeed(system)) {
-      // Block until Pekko has created the actor for its own join attempt, which FirstSeedMailbox
-      // keeps idle. The join below then replaces that actor. The order matters: Pekko appends a
-      // counter to the names of its join actors, and the configuration assigns the mailbox only to
-      // "firstSeedNodeProcess-1". If Pekko's own join ran second, its actor would have another
-      // name, and would not be kept idle.
+      // Block until Pekko has created the actor for its own join attempt. That actor stays idle,
+      // because its mailbox, FirstSeedMailbox, discards all messages. The join below then replaces
+      // the actor. The order matters: Pekko appends a counter to the names of its join actors, and
+      // the configuration assigns the mailbox only to "firstSeedNodeProcess-1". If Pekko's own join
+      // ran second, its actor would have another name, and would not be kept idle.
       MailboxHooks.require(
           classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());

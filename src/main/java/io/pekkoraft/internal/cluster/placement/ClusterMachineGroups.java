@@ -38,9 +38,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 final class ClusterMachineGroups implements MachineGroups {
   /**
-   * How long after its start a node fails its readiness check because it holds a replica whose
-   * state machine the application has not initialized. Without this limit, an application release
-   * that no longer uses the state machine would never become ready, and its rollout would stall.
+   * The maximum time, measured from the node's start, for which the node fails its readiness check
+   * because the application has not initialized the state machine of one of its replicas. Without
+   * this limit, an application release that no longer uses the state machine would never become
+   * ready, and its rollout would stall.
    */
   private static final Duration INIT_PATIENCE = Duration.ofMinutes(1);
 
@@ -111,9 +112,9 @@ final class ClusterMachineGroups implements MachineGroups {
 
   /**
    * Returns the latest reports of this node and of the other reachable nodes. A report is the
-   * description of itself that a node gossips. A node is included only if it has some version of
-   * the same placement table as this node. That table records which nodes hold the replicas of each
-   * group. This excludes nodes that have no table yet, or that have the table of another cluster.
+   * description of itself that a node gossips. A node is omitted if it has no placement table yet,
+   * or has the table of another cluster. The placement table records which nodes hold the replicas
+   * of each group.
    */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());

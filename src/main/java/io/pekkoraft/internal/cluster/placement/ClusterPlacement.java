@@ -40,17 +40,16 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Implements {@link Placement} for a node of a Pekko Cluster. The replicas of the event groups and
- * machine groups are distributed over the data directories of the nodes, and each node runs the
- * replicas that the {@link PlacementTable} assigns to its own directory. The table is itself
- * replicated by a Raft group, the placement group.
+ * Implements {@link Placement} for a node of a Pekko Cluster. It places the replicas of event
+ * groups, which are the Raft groups that each store a share of the event store's entities, and of
+ * machine groups, which are the Raft groups that run the application's state machines. The replicas
+ * are distributed over the data directories of the nodes, and each node runs the replicas that the
+ * {@link PlacementTable} assigns to its own directory. The table is itself replicated by a Raft
+ * group, the placement group.
  *
  * <p>This class creates and connects the components. The {@link PlacementActor} does the work on
  * each node and publishes its state in a {@link KnownPlacement}, from which most methods of this
  * class read.
- *
- * <p>An event group is a Raft group that stores a share of the event store's entities, and a
- * machine group is a Raft group that runs a state machine of the application.
  */
 public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;

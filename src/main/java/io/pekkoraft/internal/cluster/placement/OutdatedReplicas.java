@@ -41,10 +41,11 @@ record OutdatedReplicas(
 
   /**
    * Registers the service that answers lookups from other nodes. A request is the text {@code
-   * group/dataDir/groupId}, where {@code groupId} is the group's current id. If the data directory
-   * has an outdated replica, the response is {@code term/index/isComplete}: the term and index of
-   * the last entry in that replica's log, and false if the replica has lost part of its log.
-   * Otherwise the response is empty.
+   * group/dataDir/groupId}, where {@code dataDir} is the number of a data directory in the {@link
+   * PlacementTable}, and {@code groupId} is the group's current id. If the data directory has an
+   * outdated replica, the response is {@code term/index/isComplete}: the term and index of the last
+   * entry in that replica's log, and false if the replica has lost part of its log. Otherwise the
+   * response is empty.
    */
   void serve() {
     node.serve(SERVICE, (content, timeout) -> answer(content));

@@ -55,8 +55,9 @@ public interface Placement {
    * @param replicas the number of replicas of each group. It applies only at the first start of a
    *     cluster
    * @param machine creates the state machine for a replica of an event group
-   * @param timeOf finds the time of the last committed write among the last entries of a peer's
-   *     log, in milliseconds since 1970
+   * @param timeOf searches the last entries of a peer's log for the last committed write, and
+   *     returns its time in milliseconds since 1970. After a group has lost its quorum, this time
+   *     shows an operator how recent the data of a surviving replica is
    * @param raft the Raft settings of the peers. The log size limits in these settings may still be
    *     {@code auto}, which {@link LogSize#sharedAmong} resolves
    */
@@ -153,20 +154,23 @@ public interface Placement {
 
   /**
    * Returns true if this node must not use the groups yet, although it has a placement table and is
-   * a member of a Pekko Cluster. Cluster Sharding may already start entities on such a node. There
-   * are two possible reasons:
+   * a member of a Pekko Cluster. Cluster Sharding does not know of this restriction, and may
+   * already have started entities on this node. There are two possible reasons for the restriction:
    *
    * <ul>
    *   <li>The Pekko Cluster may belong to another event store. Each independently created placement
    *       table has its own id. This node has loaded its table from disk, and the oldest reachable
    *       member with a data directory has not yet reported a table with the same id.
-   *   <li>The placement table records neither this node nor its data directory yet. If a quorum of
-   *       the placement group loses contact with all members that the table records, it lets one
-   *       node form a new Pekko Cluster. That node first waits until the recorded nodes have
-   *       stopped, which each of them does when it can no longer renew its lease with the placement
-   *       group (see {@code FoundingRules}). It would not wait for an unrecorded node, so an entity
-   *       could run in both clusters.
+   *   <li>The placement table records neither this node nor its data directory yet, so an entity
+   *       could come to run in two Pekko Clusters, as explained below.
    * </ul>
+   *
+   * The table records the members of the Pekko Cluster. Nodes that restart are no longer members,
+   * but still run their replicas of the placement group. If such nodes have a quorum of that group
+   * and cannot reach the recorded cluster, one of them forms a new Pekko Cluster. It first waits
+   * until the nodes that the table records must have stopped. (A member stops when it cannot renew
+   * its lease with the placement group; see {@code FoundingRules}.) It does not wait for an
+   * unrecorded node, which could therefore still be running entities.
    */
   default boolean isInUnverifiedCluster() {
     return false;
@@ -233,8 +237,10 @@ public interface Placement {
   Optional<PlacementOperations> operations();
 
   /**
-   * Returns true if this is a cluster node whose data directory had not received its replicas yet
-   * when the node started, for example because the disk is new.
+   * Returns true if this is a cluster node that still had to get its replicas when it started, for
+   * example because its disk is new. That is the case if the placement table saved on this node was
+   * missing, showed no voter in this node's data directory, or still showed a voter in a directory
+   * that this node has lost.
    */
   default boolean hasNewDataDir() {
     return false;

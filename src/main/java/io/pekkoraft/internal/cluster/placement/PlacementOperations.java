@@ -78,8 +78,9 @@ public final class PlacementOperations {
   }
 
   /**
-   * Returns the state of all data directories (the storage of one node each) and replica moves,
-   * based on what the nodes have last reported about themselves.
+   * Returns the state of all data directories and replica moves, based on what the nodes have last
+   * reported about themselves. A data directory is the directory in which a node stores its
+   * replicas.
    *
    * @throws IllegalStateException if this node has no placement table yet
    */
@@ -243,9 +244,9 @@ public final class PlacementOperations {
   }
 
   /**
-   * Sends a changed table to this node's placement actor and waits until the actor has handled it,
-   * so that a later {@link #status()} shows the change. If the actor does not reply in time, the
-   * result still completes normally.
+   * Sends a changed table to the {@link PlacementActor}, which maintains this node's copy of the
+   * table. Waits until the actor has handled the table, so that a later {@link #status()} shows the
+   * change. If the actor does not reply in time, the result still completes normally.
    */
   private CompletionStage<Done> applyLocally(PlacementTable changedTable) {
     return LocalAsk.<PlacementActor.Message, Done>ask(
@@ -257,10 +258,14 @@ public final class PlacementOperations {
   }
 
   /**
-   * Commits an eviction, which removes one incarnation (one run) of a node from the cluster.
-   * Evictions are numbered consecutively, and the caller proposes the next number. If another
-   * eviction has already taken that number, the caller's decision is outdated: the table stays
-   * unchanged, and the result still completes normally.
+   * Stores an eviction in the placement table. An eviction is the decision that one run of a node
+   * must leave the Pekko Cluster, and the node is downed as a result. The caller is the library's
+   * downing provider, not an operator.
+   *
+   * <p>Evictions are numbered consecutively, and the caller proposes the next number. If that
+   * number is already taken, the caller did not know of the latest eviction. The table then stays
+   * unchanged, so that two nodes that cannot reach each other do not evict each other. The result
+   * still completes normally.
    */
   public CompletionStage<Done> evict(Eviction eviction) {
     return placementGroup

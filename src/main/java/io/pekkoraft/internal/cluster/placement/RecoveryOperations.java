@@ -168,10 +168,10 @@ public final class RecoveryOperations {
    * gossip.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // Reject the plan if a reachable node has a newer table, because the recovered table would
-    // supersede that table (see SKIPPED_VERSIONS). The newer table may list groups that this node
-    // does not know, such as a group that another recovery has re-created under the same name. The
-    // nodes would then delete the replicas of those groups.
+    // Reject the plan if a reachable node has a newer table. The recovered table would supersede
+    // that table (see SKIPPED_VERSIONS) without containing its changes. For example, the newer
+    // table may list a new group. The recovered table would lack that group, so the nodes would
+    // delete the group's replicas.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -212,14 +212,14 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Asks all remaining nodes for their {@linkplain OutdatedReplicas outdated replicas}, and returns
-   * the statuses of these replicas by group name.
+   * Asks all remaining nodes for the {@linkplain OutdatedReplicas outdated replicas} that earlier
+   * recoveries have left, and returns the statuses of these replicas by group name.
    *
    * <p>A recovery continues a group from one surviving replica, the founding member. The other
    * surviving replicas become outdated: they are stopped, but stay on disk until the recovered
-   * group has a leader. If the founding member is lost too, they may be the last copies of the
-   * data. This method therefore asks only about the groups whose last recovery chose a founding
-   * member that is now lost.
+   * group has a leader. They are needed only if the founding member is lost too, because they may
+   * then be the last copies of the data. This method therefore asks only about the groups whose
+   * previous recovery chose a founding member that is now lost.
    */
   private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
       PlacementTable table, Set<Integer> lost) {

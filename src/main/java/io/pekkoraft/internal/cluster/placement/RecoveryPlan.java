@@ -29,8 +29,9 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
    * @param name the name of the group
    * @param node the name of the node with the chosen replica
    * @param last the term and index of the last entry in the chosen replica's log, or empty if no
-   *     replica is left and the group starts empty. If the lost replicas had entries with a higher
-   *     term, the chosen replica lacks all of them, even those with a lower index
+   *     replica is left and the group starts empty. The index alone does not show what is lost: the
+   *     chosen replica lacks every entry whose term is higher than this term, whatever the entry's
+   *     index
    * @param lastWrite the timestamp of the last event or durable state that the replica knows to be
    *     committed. It is empty if there is no such write near the end of the replica's log, or if
    *     the replica's node did not respond. Unless the replica is {@code damaged}, it has every

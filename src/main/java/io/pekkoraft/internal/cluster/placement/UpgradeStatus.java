@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * The state of a rolling upgrade, as {@link FormatUpgrade} reports it. A format version identifies
  * the formats in which the nodes store and send data. A newer version can be activated only when
- * all listed nodes support it.
+ * all {@code nodes} support it.
  *
  * @param active the active format version. No node writes or sends a newer format
  * @param nodes the nodes that must support a newer version before it can be activated

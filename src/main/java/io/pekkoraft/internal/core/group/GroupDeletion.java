@@ -36,9 +36,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * (see {@code GroupFormation}).
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
- * starting until all data is erased. Afterwards, the marker provides new founding members with the
- * id of the deleted group, which they must ignore, and with the term and index above which the new
- * group must start, because applications may use these numbers as fencing tokens.
+ * starting until all data is erased. Afterwards, the marker gives new founding members the id of
+ * the deleted group, so that they can ignore that group's remaining peers. It also records the
+ * deleted group's highest term or log index. The new group must start above that number, because
+ * applications may use terms and indexes as fencing tokens.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;

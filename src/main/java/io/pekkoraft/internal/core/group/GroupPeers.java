@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param named the peers that the application has specified. The group may have other peers too
  * @param whyClosed supplies the reason, in full sentences, why the group must not receive requests
  *     at the moment, or empty if it may. For example, a group that {@code ClusterRaft} manages
- *     receives no requests before the cluster has formed. While there is a reason, {@link #all}
- *     returns no peers, so requests wait as they do during an election
+ *     receives no requests before the cluster has formed. As long as {@code whyClosed} supplies a
+ *     reason, {@link #all} returns no peers, so requests wait as they do during an election
  * @param repliesDirectly true if the caller's callback runs on the thread that receives the reply;
  *     false if it runs on the dispatcher for the application's callbacks
  */

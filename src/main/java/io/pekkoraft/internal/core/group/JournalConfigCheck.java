@@ -65,8 +65,8 @@ final class JournalConfigCheck implements Extension {
    * in-memory journal. The author of a test may expect the peers to stay in memory too.
    *
    * <p>The peers do not switch to the in-memory journal automatically, because they could then lose
-   * their logs in production. An application that keeps only snapshots or durable states may use
-   * {@code inmem} there.
+   * their logs in production. A production application may well have {@code inmem} as its default
+   * journal, if it keeps only snapshots or durable states.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");

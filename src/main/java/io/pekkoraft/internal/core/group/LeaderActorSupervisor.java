@@ -85,8 +85,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
-   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}, and helps the
-   * leader decide whether to transfer its leadership to a peer on which the actor has also failed.
+   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. If the actor
+   * has also failed on a follower's node, but only before this term, the leader may still transfer
+   * its leadership to that follower.
    */
   private Term lastSuccess = Term.ZERO;
 

@@ -181,8 +181,9 @@ public final class LeaderRouter {
    * Sends a request like {@link #ask(Retry, Function)}, but passes the result to a callback, which
    * avoids a thread switch.
    *
-   * @param callback called once, with the result or the failure. The callback must not block,
-   *     because it may run on the leader's thread
+   * @param callback called once, with the result or the failure. The callback must not block. If
+   *     the leader is in this actor system, the callback may run on the thread of the leader's
+   *     actor
    */
   public <R> void askWithCallback(
       Retry retry,
@@ -329,9 +330,9 @@ public final class LeaderRouter {
       var status = peers.replyOrError(from, reply, failure);
       if (status.isSuccess()) {
         callback.accept(status.getValue(), null);
-        // Hand the failed request to the retrier on another thread, because this code may run on
-        // the
-        // leader's thread, which must not wait for the router's lock.
+        // Hand the failed request to the retrier on another thread. If the leader is in this actor
+        // system, this code may run on the thread of the leader's actor, which must not wait for
+        // the router's lock.
       } else {
         clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }

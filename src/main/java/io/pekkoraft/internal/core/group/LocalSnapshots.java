@@ -38,8 +38,8 @@ public final class LocalSnapshots {
   private final SnapshotDirectories directories;
 
   /**
-   * A snapshot that was taken for a backup. The snapshot stays readable until {@code content} is
-   * closed.
+   * A snapshot that was taken for a backup. It can be read through {@code content} until {@code
+   * content} is closed.
    *
    * @param isLocal true if all voters of the group run in this actor system
    */

@@ -147,9 +147,9 @@ public final class PeerFactory {
             // A node can be closed for writes, so that a standby cluster can take over (see
             // WriteGate). The leader of a machine group (a group that ClusterRaft manages) then
             // rejects all commands. A group of the event store (the replicated Pekko Persistence
-            // journal) must still accept internal commands, so its leader rejects nothing here.
-            // Instead, the single actor that proposes the commands of such a group rejects the
-            // writes of clients.
+            // journal) must still accept internal commands, so its leader rejects nothing here. In
+            // the event store, the actor that proposes a group's commands rejects the writes of
+            // clients instead.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
@@ -190,8 +190,8 @@ public final class PeerFactory {
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
    *     that joins an existing group
-   * @param journalLoss identifies the last loss of acknowledged writes that the journal has
-   *     detected; see {@link PeerPersistence#factory}
+   * @param journalLoss supplies a number that identifies the last loss of acknowledged writes that
+   *     the journal has detected, or 0 if it has detected none; see {@link PeerPersistence#factory}
    */
   public static Behavior<RaftMessage> create(
       String group,
@@ -308,9 +308,9 @@ public final class PeerFactory {
 
   /**
    * Checks that {@code group} is a valid name for a plain group (a group whose peers the
-   * application spawns itself), so that the group may be deleted. Also records the name as that of
-   * a plain group, so that this actor system cannot give it to a machine group (a group that {@code
-   * ClusterRaft} places on the nodes).
+   * application spawns itself), so that the group may be deleted. Also reserves the name for a
+   * plain group. This actor system then cannot give the name to a machine group (a group that
+   * {@code ClusterRaft} places on the nodes), for example while the deletion is running.
    *
    * @throws IllegalArgumentException if the name is invalid, is reserved for the event store (this
    *     library's replicated Pekko Persistence journal), or belongs to a machine group

@@ -86,10 +86,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /**
    * For each group with a running local peer, the id of an earlier group of the same name that was
-   * deleted on this node, or {@link GroupId#NONE}. The id is set only if the local peer is a
-   * founding member (one of the initial peers of a group). While that peer waits to bootstrap the
-   * new group, this node's client requests carry the id, so that a remaining peer of the deleted
-   * group on another node does not answer them.
+   * deleted on this node, or {@link GroupId#NONE}. The deleted group may still have peers on other
+   * nodes. While the local peer waits to bootstrap the new group, this node's client requests carry
+   * the deleted group's id, so that those peers do not answer them. The id is set only if the local
+   * peer is one of the initial peers, which bootstrap the new group.
    */
   private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
 

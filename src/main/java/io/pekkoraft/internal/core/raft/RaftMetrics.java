@@ -24,7 +24,8 @@ public interface RaftMetrics {
     /**
      * Called once in each actor system, before the first peer starts.
      *
-     * @throws IllegalArgumentException if a setting is invalid; the group then does not start
+     * @throws IllegalArgumentException if a setting is invalid. The Raft group that is being
+     *     started then fails to start
      */
     default void start(ActorSystem<?> system) {}
 

@@ -58,7 +58,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
 
   /**
    * Allows warnings for 200 ms from the first warning, and then suppresses warnings until one
-   * minute after that first warning.
+   * minute after that first warning. The connections to an unreachable node fail at almost the same
+   * time, so the 200 ms let one warning for each of them through.
    */
   static final class RateLimiter {
     private static final long ALLOWED_NANOS = Duration.ofMillis(200).toNanos();

@@ -77,9 +77,9 @@ public interface NodeTransport {
    *
    * @param bytes the approximate size of the message's content, which also determines its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
-   *     the queued messages of other groups. Pass a size above 0 for a {@link NodeMessage.Ping}
-   *     that must be queued behind earlier requests. The reply to that ping then shows that those
-   *     requests are no longer in transit
+   *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 waits
+   *     in the same queue as requests, and so does not overtake them. The reply to that ping then
+   *     shows that the earlier requests are no longer in transit
    */
   void send(Address node, NodeMessage message, int bytes);
 

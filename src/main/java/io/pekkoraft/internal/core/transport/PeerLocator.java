@@ -36,8 +36,8 @@ public interface PeerLocator {
   }
 
   /**
-   * Returns true if the group cannot be expected to serve requests, because it is still being
-   * bootstrapped or because the application has initialized its state machine on too few nodes for
+   * Returns true if the group cannot be expected to serve requests. Either the group is still being
+   * bootstrapped, or the application has registered the group's state machine on too few nodes for
    * a quorum. The node's health checks ignore such a group.
    */
   default boolean isInactive(String group) {

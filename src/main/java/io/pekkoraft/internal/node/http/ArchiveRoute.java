@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code undelete} re-creates a deleted entity from data that the tool has read from the
  *       archive. The body is an {@link UndeleteRequest} in CBOR. The status is 409 if the entity
  *       exists.
- *   <li>{@code claim} lets this cluster write to the archive after the check that prevents two
- *       copies of a cluster from writing to the same location has failed. The status is 409 if that
- *       check has not failed.
+ *   <li>{@code claim} overrides the ownership check, which prevents two copies of a cluster from
+ *       writing to the same location. It lets this cluster write to the archive although the check
+ *       has forbidden it. The status is 409 if the check has not forbidden it.
  *   <li>{@code base} requests a new base backup, which is a full backup in the archive.
  *   <li>{@code close} stops the cluster from accepting writes and uploads its last writes, so that
  *       a standby (a copy of the data that is kept up to date from the archive) can take over. The

@@ -33,7 +33,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field. Each
  * body may also have a {@code "namespace"}, which selects the entities of one tenant. {@code
  * "from"} is a sequence number: the lowest to return for events, and the highest for snapshots.
- * {@code "after"} takes the position at which the previous page ended.
+ * {@code "after"} takes the position at which the previous page ended. {@code "since"} (inclusive)
+ * and {@code "until"} (exclusive) limit the timestamps of the events.
  *
  * <pre>
  *   GET  /raft/entities/namespaces                                   the names of the namespaces

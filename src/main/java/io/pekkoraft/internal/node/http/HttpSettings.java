@@ -68,8 +68,9 @@ record HttpSettings(
   }
 
   /**
-   * Wraps a route so that it accepts only requests whose {@code Host} header names this server (see
-   * {@link AllowedHosts}). If an admin token is configured, returns the route unchanged.
+   * Wraps a route so that it accepts only requests whose {@code Host} header names this server.
+   * This protects a server without an admin token against DNS rebinding (see {@link AllowedHosts}).
+   * If an admin token is configured, returns the route unchanged.
    *
    * @param host the name or address on which the server listens
    */

@@ -34,8 +34,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * instance is the part of a projection that has one {@code ProjectionId}, and has its own offset. A
  * rebuild lets a projection process all events again, and fills new rows beside the view's old rows
  * until readers switch to the new rows. {@link ProjectionAdmin} performs the changes and describes
- * each of them, including the effect of {@code force}. {@link ProjectionReader#rows} describes the
- * fields of the {@code rows} route.
+ * each of them, including the effect of {@code force}.
  *
  * <p>{@code GET /raft/projections} lists all projections. It does not require the admin token (a
  * shared secret under {@code pekko-raft.http}), so its response omits texts that could reveal
@@ -50,14 +49,15 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <pre>
  *   status                                   returns the status of the projection
  *   pause, resume    {"instance"?}
- *   rebuild          {"force"?}              409 if the projection's source may no longer have
- *                                            all events
+ *   rebuild          {"force"?}              409 if events that the rebuild needs have been
+ *                                            deleted, or may have been
  *   cancel-rebuild                           409 if no rebuild is in progress
  *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
  *                                            does not read all tags and entity types
  *                                            from which the old rows were filled
  *   roll-back                                lets an older release of the application
- *                                            overwrite the rows of a newer release
+ *                                            overwrite the rows of a newer release, which is
+ *                                            normally refused
  *   drop                                     removes the projection and its view; 409 unless
  *                                            each instance is paused or stopped
  *   retire           {"instance", "force"?}  declares that an instance is no longer used; 409
@@ -65,10 +65,18 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   skip             {"instance", "offset"}  skips an event; 409 unless the instance is failing
  *                                            at this offset
  *   skipped                                  lists the events that the projection has skipped
- *   set-offset       {"instance", "after" (an offset) or "from" (a time), "force"?}
- *   rows             {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
+ *   set-offset       {"instance", "force"?,  makes a paused instance continue after an offset
+ *                     "after" or "from"}     ("after"), or from a time ("from")
+ *   rows             {"table"?, "within"?,   returns a page of the rows of a table
+ *                     "prefix"?, "after"?,
+ *                     "limit"?}
  *   row, delete-row  {"table"?, "key"}       404 if there is no such row
  * </pre>
+ *
+ * <p>A row key is a list of parts, such as a customer and an order number. The {@code rows} route
+ * returns the rows whose first key parts equal the list {@code "within"}, and whose next key part
+ * starts with {@code "prefix"}. In that route, {@code "after"} is the paging token from the
+ * previous page. See {@link ProjectionReader#rows} for details.
  */
 final class ProjectionsRoute extends AdminDirectives {
   private final ProjectionAdmin admin;

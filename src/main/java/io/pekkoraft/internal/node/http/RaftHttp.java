@@ -52,8 +52,8 @@ public final class RaftHttp {
    *   <li>Headers are not parsed into their model classes. The routes check the text of headers
    *       such as {@code Authorization}, and parsing could change the text that the client sent.
    *   <li>Stream cancellation is delayed by 3 seconds. After a body is rejected, Pekko HTTP would
-   *       otherwise reset the connection within 100 ms, and a node that is busy or has just started
-   *       needs longer to send the error response.
+   *       otherwise reset the connection within 100 ms. That is too soon for a node that is busy or
+   *       has just started to send the error response.
    * </ul>
    */
   private static final String SETTINGS =

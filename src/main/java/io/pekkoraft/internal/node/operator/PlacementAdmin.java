@@ -148,8 +148,8 @@ public final class PlacementAdmin {
   /**
    * Executes a plan from {@link #planRecovery}, so that each group without a quorum continues from
    * the replica that the plan has chosen. <b>Acknowledged writes that are missing from the chosen
-   * replicas are lost.</b> The lost nodes must never be started with their old data directories
-   * again.
+   * replicas are lost.</b> The nodes in {@code lostNodes} must never be started with their old data
+   * directories again.
    *
    * @param planId the {@link RecoveryPlan#id} of the plan for {@code lostNodes}
    * @return a stage that completes when the decision is stored, which is shortly before the groups

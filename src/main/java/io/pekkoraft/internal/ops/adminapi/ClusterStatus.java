@@ -33,8 +33,8 @@ import java.util.stream.Collectors;
  * @param paused whether the moving of replicas and leaders is paused
  * @param traffic the write traffic of the nodes that have responded, sorted by entity type
  * @param readers the lag of the running queries on the nodes that have responded, sorted by query.
- *     One element covers the similar queries of one node. For each node, only the 100 elements with
- *     the most lag are included
+ *     One element covers the queries on one node that have the same description, such as {@code
+ *     events by type Order}. For each node, only the 100 elements with the most lag are included
  * @param lastBackup the last complete backup, as returned by {@code Backups.last}
  * @param archive the status of the archive (the continuous backup), as returned by {@code
  *     Backups.archive}
@@ -149,9 +149,9 @@ public record ClusterStatus(
    *     pekko-raft.event-store.min-free-space}
    * @param damage descriptions, in full sentences, of corrupt data on the node that has not been
    *     repaired yet
-   * @param outvoted the subdirectories that hold replicas whose data differed from the majority.
-   *     The node keeps these directories until an operator, or an erasure (the removal of deleted
-   *     data from the node's files), releases them for deletion
+   * @param outvoted the subdirectories that hold replicas whose data differed from that of the
+   *     majority of their group. The node keeps these directories until an operator, or an erasure
+   *     (the removal of deleted data from the node's files), releases them for deletion
    */
   public record Disk(
       long dataBytes,

@@ -130,7 +130,8 @@ public interface EntityApi {
   /**
    * A request to replace the payload of one stored event, or to preview the replacement.
    *
-   * @param sha256 the SHA-256 digest of the old payload's bytes, in hexadecimal digits
+   * @param sha256 the SHA-256 digest of the old payload's bytes, in hexadecimal digits. The event
+   *     is replaced only if it still has this payload
    * @param fromJson true if {@code base64} contains JSON in UTF-8, which the node serializes into
    *     the new payload, and false if it contains the serialized payload itself
    */

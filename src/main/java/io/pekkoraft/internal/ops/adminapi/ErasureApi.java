@@ -21,7 +21,8 @@ public interface ErasureApi {
    * @param namespace the namespace of {@code entity}, which identifies its tenant, or empty for the
    *     default namespace
    * @param entity the persistence id of a deleted entity, to wait only until the projections have
-   *     processed that entity's events. If empty, the erasure waits for all deleted events
+   *     processed that entity's events. Other deleted data is erased too, unless the store still
+   *     retains it. If empty, the erasure waits for all deleted events
    * @param force whether to proceed without waiting for the projections. A projection then never
    *     receives the deleted events that it has not processed yet
    */

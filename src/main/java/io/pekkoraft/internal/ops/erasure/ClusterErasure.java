@@ -42,10 +42,12 @@ import org.apache.pekko.Done;
  * and re-creates its replicas on other nodes. In both cases, the node is reported as not erased,
  * because its disk may still contain the data.
  *
- * <p>A standby (a copy of the data that follows the cluster's continuous backup, the archive) also
- * has the deleted data in its files, and can learn of the request only through the archive. If an
- * archive is configured, the erasure is therefore complete only when it has also been recorded
- * there. Thread-safe.
+ * <p>The <em>archive</em> is the cluster's continuous backup, and a <em>standby</em> is a copy of
+ * the data that is kept up to date from the archive. A standby also has the deleted data in its
+ * files, and can learn of the request only through the archive. If an archive is configured, the
+ * erasure is therefore complete only when it has also been recorded there.
+ *
+ * <p>Thread-safe.
  */
 public final class ClusterErasure {
 

@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /**
  * An estimate of when the oldest deletion happened whose data this node has not yet erased from its
- * files. {@link ErasureJob} uses the estimate to decide when to start erasing, and to report a
- * missed deadline.
+ * files. Deleted data must be erased within a configured deadline. {@link ErasureJob} uses the
+ * estimate to decide when to start erasing, and to report a missed deadline.
  *
  * <p>The event store records a timestamp for the deletion. Comparing that timestamp with the wall
  * clock is unsafe: if the clock were set back by a year, the erasure would be postponed by a year.
@@ -23,6 +23,11 @@ import java.util.Optional;
  * if the time jumps 8 days ahead an hour after a deletion, the node erases immediately, but does
  * not report that it has missed a deadline of 7 days.
  *
+ * <p>If a deletion's timestamp is in the future, its age is <em>unknown</em>. The deadline may then
+ * be near, so the node assumes a deletion time that makes the erasure due within minutes (see
+ * {@link ErasureSchedule#assumedDeletionTime}). When the event store cannot trust the time of a
+ * deletion, it deliberately records a future timestamp to cause such an early erasure.
+ *
  * @param pending the wall-clock timestamps of the deletions, as recorded by the event store
  * @param firstSeenAt when the node first saw a deletion that it has not erased yet
  * @param firstSeenMicros the cluster time (the wall-clock time that a majority of the nodes
@@ -31,11 +36,10 @@ import java.util.Optional;
  * @param deletedAt the deletion's timestamp converted to the monotonic clock, which later clock
  *     jumps do not affect. The alert uses this value
  * @param ageUnknownSince when the node first saw a deletion whose age is unknown, or empty if there
- *     is no such deletion. The age is unknown if the deletion's timestamp is in the future. The
- *     event store deliberately records such a timestamp if it cannot trust the time, for example
- *     because no majority of the nodes confirms it
- * @param earliestDeletedAt the earliest deletion time that either clock suggests, which is never
- *     after {@code deletedAt}. The schedule uses this value
+ *     is no such deletion
+ * @param earliestDeletedAt the earliest deletion time that either clock suggests or that is assumed
+ *     for a deletion of unknown age. It is never after {@code deletedAt}. The schedule uses this
+ *     value
  */
 record DeletionAge(
     PendingErasure pending,
@@ -46,9 +50,9 @@ record DeletionAge(
     Instant earliestDeletedAt) {
   /**
    * Computes a new estimate from the event store's current timestamps and the previous estimate.
-   * The age of a deletion is measured against the baseline time of {@link ClusterClock}. This is
-   * the cluster time, except that it ignores a jump of the clocks until the new time has lasted for
-   * a while.
+   * The age of a deletion is measured against the <em>baseline time</em> of {@link ClusterClock}.
+   * The baseline time normally equals the cluster time, but follows a jump of the wall clocks only
+   * after the new time has lasted for a while.
    *
    * @param before the previous estimate, or empty if there is none, as after the node has started
    *     or has completed an erasure pass (one rewrite of its files)

@@ -57,7 +57,11 @@ final class ErasureJob implements BackgroundJob {
    */
   private Optional<Instant> lastPass = Optional.empty();
 
-  /** True until the first pass since the start of this process has completed. */
+  /**
+   * True until the first pass since the start of this process has completed. The first pass may be
+   * due earlier than usual, because the node may have missed deletions while it was down (see
+   * {@link ErasureSchedule#isDue}).
+   */
   private boolean isFirstPass = true;
 
   /**
@@ -79,9 +83,9 @@ final class ErasureJob implements BackgroundJob {
     final ProjectionWait projections;
 
     /**
-     * The names of the data that was covered by the pass that served this request. Each name
-     * identifies one of the node's databases, or a replica that the node was still copying from
-     * another node (see {@link ErasurePass#holdings}). Empty if the request still needs a pass.
+     * The names of the databases that the pass for this request has covered, including unfinished
+     * copies of replicas from other nodes (see {@link ErasurePass#holdings}). Empty if the request
+     * still needs a pass.
      */
     Optional<Set<String>> erased = Optional.empty();
 

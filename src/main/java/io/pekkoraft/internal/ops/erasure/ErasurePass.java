@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * and replica copies are read, and the quarantine, where the node keeps corrupt databases.
  *
  * <p>Durable <em>erasure marks</em> record that the node has deleted data that is not erased yet.
- * The pass removes a mark only after it has gone through all states. If the node crashes at any
- * point before that, it therefore repeats the pass.
+ * The pass removes marks only in its last state. If the node crashes before that, the marks remain,
+ * and the node repeats the pass.
  *
  * <p>A replica that keeps failing, or a quarantine that cannot be emptied, must not make the other
  * replicas miss their deadline. When the deadline is near, the pass therefore continues through its

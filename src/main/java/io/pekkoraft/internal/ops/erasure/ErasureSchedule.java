@@ -10,8 +10,9 @@ import java.util.List;
 /**
  * The timing rules for erasing deleted data from a node's files. Deleted data must be erased within
  * {@code pekko-raft.event-store.erase-within}. Erasing is expensive, because an {@link ErasurePass}
- * rewrites whole databases, so the node first lets deletions accumulate. The closer the deadline
- * comes, the less the pass waits for anything else. With the default of 7 days:
+ * rewrites whole databases, so the node first lets deletions accumulate. The pass also discards
+ * Raft log entries, because they may contain the deleted data. The closer the deadline comes, the
+ * less the pass waits for anything else. With the default of 7 days:
  *
  * <pre>
  * day 0     The oldest deletion happens. Later deletions accumulate and share its pass.
@@ -28,9 +29,10 @@ record ErasureSchedule(Duration eraseWithin) {
   private static final String KEY = "pekko-raft.event-store.erase-within";
 
   /**
-   * The <em>grace period</em>, unless a quarter of {@code erase-within} is shorter. Even an urgent
-   * pass waits this long for followers, so that nodes that start together can catch up with each
-   * other first. The same period delays the start of a pass for deletions of unknown age.
+   * The length of the <em>grace period</em>. If a quarter of {@code erase-within} is shorter, that
+   * quarter is used instead. Even when the deadline is near, a pass waits this long for followers,
+   * so that nodes that start together can catch up with each other first. The same period delays
+   * the start of a pass for deletions of unknown age.
    */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
@@ -81,14 +83,15 @@ record ErasureSchedule(Duration eraseWithin) {
    * Returns true if an erasure pass should start, which is normally when half of {@code
    * erase-within} has elapsed since {@code deletedAt}.
    *
-   * <p>If both flags are true, the pass is already due after the {@linkplain #GRACE grace period}.
-   * The node may have been down for a long time, so the deletions that the dropped replica has
-   * missed may be much older than {@code deletedAt}.
+   * <p>A replica is <em>dropped</em> when it is removed from the node, or replaced by a copy from
+   * another node. Its data may then remain in other files, such as the node's write-ahead log. If
+   * the replica had fallen behind, this includes data that its group has deleted without this
+   * node's knowledge. A node that has just started may have been down for a long time, so these
+   * deletions may be much older than {@code deletedAt}. If both flags are true, the pass is
+   * therefore already due after the {@linkplain #GRACE grace period}.
    *
    * @param deletedAt the time of the oldest deletion that the node knows of and has not yet erased
-   * @param hasDroppedReplica whether a replica has been removed from the node, or replaced by a
-   *     copy from another node. Such a replica may have fallen behind and missed some deletions,
-   *     whose data is then still in the node's files
+   * @param hasDroppedReplica whether the node has dropped a replica that may have missed deletions
    * @param isFirstPass whether the node has completed no pass since it started
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
@@ -97,9 +100,9 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Returns true if a pass that is due should be delayed because the previous pass started only
-   * recently. The delay ends at the latest when five eighths of {@code erase-within} have elapsed
-   * since the deletion.
+   * Returns true if a pass that is due should be delayed because the previous pass started less
+   * than an eighth of {@code erase-within} ago. The delay ends at the latest when five eighths of
+   * {@code erase-within} have elapsed since the deletion: the usual half, plus that eighth.
    *
    * <p>The delay matters if a projection is paused for a long time. The store then retains each
    * deleted event for that projection, and removes it from the database only when half of {@code

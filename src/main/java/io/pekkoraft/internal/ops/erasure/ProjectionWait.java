@@ -170,10 +170,10 @@ final class ProjectionWait {
 
   /**
    * Checks that no replaced or dropped rows of views are still waiting to be swept, and returns the
-   * reason to wait otherwise. This check must run after {@link #ofViews}. In the opposite order, a
-   * rebuild that finishes between the two checks would hide its old rows from both: they would not
-   * be waiting for the sweep yet during this check, and would no longer belong to the view during
-   * the other.
+   * reason to wait otherwise. This check must run after {@link #ofViews}. In the opposite order,
+   * both checks would miss the old rows of a rebuild that finishes between them. This method would
+   * run before the rows wait for the sweep, and {@code ofViews} would run after they have stopped
+   * belonging to the view.
    */
   private CompletionStage<Optional<String>> ofOldRows(EventClient client) {
     return client

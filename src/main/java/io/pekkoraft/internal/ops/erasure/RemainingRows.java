@@ -43,13 +43,14 @@ import java.util.stream.Stream;
  * <p>The check examines each <em>build</em> of a view: the rows that are being served, and the new
  * rows that a rebuild is filling by processing all events again. Projections without a view are not
  * checked, because the store neither holds their results nor can rebuild them. A view is also
- * reported if it has a <em>retired</em> instance (one that an operator has declared to run no more)
- * that did not read the swept events.
+ * reported if a <em>retired</em> instance of its projection did not read the swept events. An
+ * operator retires an instance to declare that it will not run again.
  *
  * <p>An operator or the application can <em>accept</em> a gap, which lets the view do without the
  * swept events. For example, a new view can then start although snapshot retention has deleted old
- * events. The check ignores an accepted gap. It assumes that the view lacks only the first events
- * of some entities, and still receives their last events, which make the handler delete the rows.
+ * events. The check does not report a view because of an accepted gap. It assumes that the view
+ * lacks only the first events of some entities, and still receives their last events, which make
+ * the handler delete the rows.
  *
  * <p>Run the check only after the deleted events have been swept, so that no view can skip or miss
  * one of them afterwards.
@@ -59,9 +60,9 @@ final class RemainingRows {
   private final Duration timeout;
 
   /**
-   * The records of skipped events that still existed when an earlier call of {@link #find} looked
-   * them up. They are not looked up again, because a deletion that happens later is not part of
-   * this erasure.
+   * The records of skipped events for which an earlier call of {@link #find} has established that
+   * the event was not deleted. These events are not looked up again, because a deletion that
+   * happens later is not part of this erasure.
    */
   private final Set<SkipRecord> ofStoredEvents = ConcurrentHashMap.newKeySet();
 

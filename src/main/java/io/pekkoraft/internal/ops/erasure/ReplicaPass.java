@@ -111,7 +111,8 @@ final class ReplicaPass {
    * @param isLogDue whether the Raft log must be discarded even if the replica's database records
    *     no deletions to erase. This is necessary after any replica on this node has been removed or
    *     replaced by a copy. The record of that replica's deletions was lost with its database,
-   *     while the deleted payloads may still be in the log
+   *     while the deleted payloads may still be in its Raft log. The node does not record which
+   *     replica that was, so the logs of all replicas are discarded
    */
   ReplicaPass(ErasingNode node, LocalPeer peer, boolean isLogDue) {
     this.node = node;
@@ -200,8 +201,8 @@ final class ReplicaPass {
 
   /**
    * Restarts this pass from its first state, after a pause. This is necessary after a storage
-   * failure, because the replica may have lost writes, in which case it applies the deletions
-   * again.
+   * failure, because the replica may have lost writes, including deletions. It then applies those
+   * deletions again, and the steps that this pass has completed do not cover them.
    */
   private void beginAgain() {
     state = State.RECEIVING_COPY;
@@ -316,10 +317,10 @@ final class ReplicaPass {
 
   /**
    * Makes the peer discard its Raft log, unless a follower still needs the entries and {@code
-   * patience} requires waiting for that follower. The state is complete when the write-ahead log
-   * has deleted all of {@code oldRecords}. Under load, the peer must discard its log several times,
-   * because one record may contain both entries that are discarded and newer entries that are still
-   * kept.
+   * patience} requires waiting for that follower. The state {@code DISCARDING_LOG} ends when the
+   * write-ahead log has deleted all of {@code oldRecords}. Under load, the peer must discard its
+   * log several times, because one record may contain both entries that are discarded and newer
+   * entries that are still kept.
    */
   private CompletionStage<Supplier<State>> discardLog(Patience patience) {
     var haveGone = oldRecords.flatMap(old -> peer.records().map(now -> now.first() > old.last()));

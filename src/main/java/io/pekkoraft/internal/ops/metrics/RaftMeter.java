@@ -33,7 +33,10 @@ public enum RaftMeter {
   WRITE("write", "Time until a write of a peer is durable, including its wait for other writes."),
   READS("reads", "Reads that a peer has answered."),
   NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
-  /** Counts the requests for notifications that the peer had already discarded. */
+  /**
+   * Counts how often a peer has rejected a subscriber's request, because the peer no longer had the
+   * requested notifications.
+   */
   NOTIFICATION_GAPS(
       "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
   CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
@@ -61,8 +64,9 @@ public enum RaftMeter {
   ARCHIVE_AGE(
       "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
   /**
-   * The archive warns if it lacks writes or objects, if a clock fault has made its newest times
-   * unreliable, or if its check for corrupt objects or its removal of old data is late.
+   * The archive has a warning in these cases: it has recently lost writes, or a file in it is
+   * missing or corrupt; a clock fault has made the timestamps of its newest writes unreliable; or
+   * its check for corrupt files (the scrub) or its removal of old data (the expiry) is late.
    */
   ARCHIVE_WARNINGS(
       "archive.warnings",
@@ -84,7 +88,10 @@ public enum RaftMeter {
       "clock.skew",
       Unit.SECONDS,
       "Time by which the clock of this node is ahead; negative if it is behind."),
-  /** The time is uncertain if it has jumped, or if no majority of the nodes confirms it. */
+  /**
+   * The wall-clock time is uncertain if the nodes' clocks have recently jumped, or if no majority
+   * of the nodes agrees on the time.
+   */
   CLOCK_UNCERTAIN("clock.uncertain", "1 while the time is uncertain on this node, else 0."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
@@ -110,7 +117,10 @@ public enum RaftMeter {
   PROJECTION_SKIPPED(
       "projection.skipped",
       "Events that a projection has skipped since it was created or rebuilt."),
-  /** The application or an operator can accept that the events are missing. The value is then 0. */
+  /**
+   * If a projection lacks events, the application or an operator can accept the loss. The value is
+   * then 0.
+   */
   PROJECTION_MISSED_EVENTS(
       "projection.missed.events", "1 if a projection lacks events, and that was not accepted."),
   /** Deleted events stay on disk for a limited time if a projection has not processed them yet. */
@@ -169,8 +179,9 @@ public enum RaftMeter {
   SCRUB_UNREPAIRED(
       "scrub.unrepaired", "Cases of damaged data that have been found and are not repaired yet."),
   /**
-   * The node has replaced these databases with the majority's data. It keeps the old files for
-   * inspection until {@code ctl release-outvoted} or an erasure deletes them.
+   * If a replica's database differs from the majority, the node replaces it with the majority's
+   * data. It keeps the old files for inspection until {@code ctl release-outvoted} or an erasure
+   * deletes them.
    */
   SCRUB_OUTVOTED(
       "scrub.outvoted",

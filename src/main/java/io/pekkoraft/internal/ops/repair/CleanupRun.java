@@ -74,10 +74,11 @@ public final class CleanupRun {
    * Creates a run for the given cleanup.
    *
    * @param requireUnused a check that must throw an {@link IllegalStateException} if the
-   *     application may be using any of the given entities. It is called with the selected entities
-   *     and a timeout when a deletion of entities by prefix is previewed or applied. It is skipped
-   *     with the options {@code IN_USE} (which allows deleting entities that are in use) and {@code
-   *     ONLY_EMPTY} (which selects only ids that have no data left)
+   *     application may be using any of the given entities. The run calls it with the selected
+   *     entities and a timeout when a deletion of entities by prefix is previewed or applied. The
+   *     run omits the check if the cleanup has the option {@code IN_USE} (which allows deleting
+   *     entities that are in use) or {@code ONLY_EMPTY} (which selects only ids that have no data
+   *     left)
    */
   public CleanupRun(
       ActorSystem<?> system,
@@ -167,11 +168,11 @@ public final class CleanupRun {
     try {
       return consequences.report(store.await(CompletionStages.all(results)));
     } catch (RaftException failure) {
-      // If the call consists of several writes, report an unknown outcome, because some writes may
-      // have succeeded. RESET_NUMBERS needs a second write after the deletion. The original failure
-      // may state that the call had no effect. If that failure were passed on, the command-line
-      // tool would retry the page on another node. That node would see new versions for the
-      // entities that this call has changed, and would wrongly report them as skipped.
+      // If the call consists of several writes, some of them may have succeeded, although the
+      // failure may state that it had no effect. After such a failure, the command-line tool would
+      // retry the page on another node, which would see new versions for the changed entities and
+      // wrongly report them as skipped. Report an unknown outcome instead. With RESET_NUMBERS, even
+      // one entity needs two writes: the deletion and the reset.
       var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
       if (hasSeveralWrites) {
         throw new OutcomeUnknown(
@@ -318,11 +319,12 @@ public final class CleanupRun {
   }
 
   /**
-   * Returns true if the entity has data that was written less than {@code age} ago. The current
-   * time is taken as the earlier of the cluster time, on which a majority of the nodes agrees, and
-   * the baseline time, which normally ignores a jump of the clocks for 15 minutes (see {@link
-   * ClusterClock}). As a result, a recent forward jump of the clocks does not make entities look
-   * older than they are.
+   * Returns true if the entity has data that was written less than {@code age} ago.
+   *
+   * <p>The current time is taken as the earlier of two times that {@link ClusterClock} provides.
+   * The cluster time is the time on which a majority of the nodes agrees. The baseline time
+   * normally follows a jump of the clocks only 15 minutes later. As a result, a recent forward jump
+   * does not make entities look older than they are.
    */
   public static boolean isYoungerThan(Duration age, EntityInventory entity, ClusterClock clock) {
     var now = clock.now();

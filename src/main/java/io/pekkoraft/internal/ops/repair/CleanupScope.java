@@ -37,8 +37,9 @@ public record CleanupScope(
   /** The kind of data that a cleanup deletes. */
   public enum Data {
     /**
-     * Deletes whole entities, with their events, snapshots and durable state. The persistence id is
-     * no longer listed afterwards. If the entity's actor is running, its next write fails.
+     * Deletes whole entities, with their events, snapshots and durable state. The queries for
+     * persistence ids no longer return the entity's id afterwards. If the entity's actor is
+     * running, its next write fails.
      */
     ENTITIES,
     /**

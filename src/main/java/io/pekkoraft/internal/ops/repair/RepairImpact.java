@@ -99,9 +99,10 @@ final class RepairImpact {
       return List.of();
     }
     // Look for a snapshot whose state does not come from events in this store, so that no replay
-    // can reconstruct it. Such a snapshot has a sequence number above that of the last event, or
-    // has the number erasedAt. That number belongs to the last deletion of the whole entity, which
-    // takes a sequence number of its own and leaves no earlier events to replay.
+    // can reconstruct it. There are two cases. Either the snapshot's sequence number is above that
+    // of the last event, or it equals erasedAt. erasedAt is the sequence number that the last
+    // deletion of the whole entity has used up. A snapshot with that number was saved after the
+    // deletion, and the events before it are gone.
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())

@@ -147,10 +147,12 @@ public final class ClusterDiagnosis {
   /**
    * Warns about nodes whose disk is filling up with a single replica of an event group (a group
    * that stores a share of the entities). Adding nodes cannot relieve such a disk, because only
-   * whole replicas are moved between nodes.
+   * whole replicas are moved between nodes. The operator must enlarge the disks, or move to a store
+   * with more groups.
    *
-   * <p>The warning is raised as soon as the data exceeds the free space, because a remedy takes
-   * days, and because re-creating a replica from another node needs room for a second copy.
+   * <p>The warning is raised as soon as the data takes more than half of the available space,
+   * because such a remedy takes days, and because re-creating a replica from another node needs
+   * room for a second copy.
    */
   private void checkGrowth() {
     var crowded =
@@ -184,9 +186,9 @@ public final class ClusterDiagnosis {
 
   /**
    * Warns if a node retains a large amount of committed writes for a reader that has yet to fetch
-   * them. The reader is another node that is copying a replica, a backup, or the archive (the
-   * continuous backup). The warning gives the operator a chance to act, because the node discards
-   * such writes when they take too much disk space (see {@code BatchRetention}).
+   * them. There are three kinds of reader: a backup, the archive (the continuous backup), and
+   * another node that is copying a replica. The warning gives the operator a chance to act, because
+   * the node discards such writes when they take too much disk space (see {@code BatchRetention}).
    */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;

@@ -59,8 +59,8 @@ public final class ClusterMonitor implements Extension {
    *
    * @param replicas supplies the number of replicas that each placed group should have
    * @param roster supplies the known nodes, by name
-   * @param placement supplies the status of the placement. The result is empty without a cluster,
-   *     and while this node does not know the placement yet
+   * @param placement supplies the status of the assignment. The result is empty if this node is not
+   *     part of a cluster, or does not know the assignment yet
    * @param store empty in a cluster that does not run the event store
    */
   @InternalApi

@@ -43,9 +43,9 @@ final class GroupRules {
    * @param id the id that the group has on this node, or {@code GroupId.NONE} if that id is not
    *     known, for example because the group has no peer here. A peer that reports a different id
    *     belongs to another group with the same name
-   * @param asked the explanations for all peers that were queried. If no member of the group has
-   *     responded, the group's configuration is unknown, and all these peers are assumed to be its
-   *     voters
+   * @param asked the explanations for all peers that were queried. If no peer has responded that it
+   *     is the leader, a voter or a learner of the group, the group's configuration is unknown. All
+   *     queried peers are then assumed to be voters
    * @param nodeOf returns the name of the node on which a peer runs
    */
   GroupRules(String name, GroupId id, List<Explanation> asked, Function<PeerId, String> nodeOf) {

@@ -180,8 +180,9 @@ final class StatusCollector {
     placement.ifPresent(
         known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
     // A node that has lost its disk is listed with two data directories: the old one, which is DOWN
-    // or LOST, and its replacement. Sort them by state so that the replacement is recorded last,
-    // and therefore describes the node.
+    // or LOST, and its replacement. DOWN and LOST are the last constants of State, so the reversed
+    // order records the old directory first. The replacement then overwrites it and describes the
+    // node.
     dataDirs.values().stream()
         .sorted(Comparator.comparing(DataDir::state).reversed())
         .forEach(this::locate);
@@ -353,8 +354,9 @@ final class StatusCollector {
         replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();
     var info = Optional.ofNullable(roster.get(name)).map(NodeRoster.Entry::info);
-    // Ignore the states UP and DRAINING if the node is unreachable, because the transport detects
-    // that a node is down slightly earlier than the placement does.
+    // The states UP and DRAINING (replicas are being moved away) both imply a reachable node.
+    // Ignore them if the node is unreachable, because the network transport detects that a node is
+    // down slightly earlier than the placement does.
     var state =
         location
             .dataDir()

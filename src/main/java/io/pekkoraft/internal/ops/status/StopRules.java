@@ -55,12 +55,13 @@ public final class StopRules {
    * status must have been collected by a node that has just started with a new, empty data
    * directory, called "this node" below: see {@link RolloutLatch}.
    *
-   * <p>The replicas in this node's former directory may be gone, so the update has to wait while
-   * stopping one more node could leave a group without a quorum. This check ignores a group in
-   * three cases:
+   * <p>The replicas in this node's former directory may be gone. The update therefore has to wait
+   * if a group could lose its quorum when one more node stops. This check ignores a group in three
+   * cases:
    *
    * <ul>
-   *   <li>The application, and not the library, chooses the nodes of the group.
+   *   <li>The application, and not the library, chooses the nodes of the group. The library does
+   *       not replace a missing replica of such a group, so the wait might never end.
    *   <li>This node already has a healthy replica of the group, so any remaining problem of the
    *       group is on another node.
    *   <li>The group has as many healthy replicas as it is configured to have, even if that is too

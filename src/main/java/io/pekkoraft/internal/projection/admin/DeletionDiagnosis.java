@@ -34,7 +34,7 @@ import java.util.concurrent.CompletionStage;
  *
  * The reads may be stale, so that the status does not have to wait for a quorum.
  *
- * @param holders the retained events, with one entry for each projection and Raft group. Groups
+ * @param holders the counts of the held-back events, one for each projection and Raft group. Groups
  *     that have not responded are omitted
  */
 record DeletionDiagnosis(

@@ -35,9 +35,9 @@ import org.apache.pekko.Done;
  */
 public record InstanceRetirement(StoredProjection stored, ProjectionState state, String key) {
   /**
-   * Retires the instance, unless it has already been retired. The retirement is rejected with an
-   * {@link IllegalStateException} if, for example, the instance may still be running, or a rebuild
-   * (in which the projection processes all events again) is in progress.
+   * Retires the instance, unless it is already marked as given up. The retirement is rejected with
+   * an {@link IllegalStateException} if, for example, the instance may still be running, or a
+   * rebuild (in which the projection processes all events again) is in progress.
    *
    * @param status the status of the projection, which must have been collected after {@code state}
    *     was read

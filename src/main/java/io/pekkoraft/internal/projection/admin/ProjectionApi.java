@@ -26,7 +26,7 @@ public interface ProjectionApi {
   /**
    * The request to pause or resume a projection.
    *
-   * @param instance the key of the instance to pause or resume, or empty for all instances
+   * @param instance the key of the instance's {@code ProjectionId}, or empty for all instances
    */
   @JsonInclude(NON_ABSENT)
   record PauseRequest(Optional<String> instance) {}

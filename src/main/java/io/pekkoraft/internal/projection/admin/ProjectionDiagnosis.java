@@ -186,7 +186,8 @@ record ProjectionDiagnosis(
    * as a range of slices. These parts appear in the status because they need the same attention as
    * an instance that has stopped.
    *
-   * @param none an object that contains no reports, but lists the nodes that have not responded
+   * @param none an empty set of reports. It still lists the nodes that have not responded. If there
+   *     are such nodes, a pseudo-instance is shown as unknown instead of stopped
    */
   private Stream<CompletionStage<Instance>> uncovered(
       ProjectionState stored, InstanceReports none) {

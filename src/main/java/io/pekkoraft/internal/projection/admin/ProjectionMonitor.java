@@ -53,8 +53,8 @@ public final class ProjectionMonitor {
   private final EventClient client;
 
   /**
-   * The service that returns the reports of the instances on one node. The caller sends its own
-   * name for that node as the request, and the node labels its reports with this name.
+   * The service that returns the reports of the instances on one node. The request is the name by
+   * which the caller knows that node. The node labels its reports with this name.
    */
   private final TypedService<String, InstanceReports> ofOneNode;
 

@@ -47,9 +47,9 @@ public final class ProjectionReader {
   }
 
   /**
-   * Returns the events that a projection has skipped since it was created or rebuilt, oldest first.
-   * At most the first 1000 events are listed. If the projection has skipped more events than the
-   * list holds, the projection's status reports that it has missed events.
+   * Returns the events that a projection has skipped (passed without processing them) since it was
+   * created or rebuilt, oldest first. The stored list holds at most the first 1000 events. If the
+   * list has overflowed, the projection's status reports {@code Gap.MISSED}.
    */
   public CompletionStage<List<SkippedEvent>> skipped(String name) {
     return forCaller(existing(name).thenCompose(skipsOf(name)::list));
@@ -119,11 +119,10 @@ public final class ProjectionReader {
   }
 
   /**
-   * Returns the state of a projection, and fails if the projection is known to have no view. A
-   * projection without any recorded instance (the part of a projection that has one {@code
-   * ProjectionId}) is accepted, because the store learns whether there is a view only when an
-   * instance starts. This case occurs, for example, after an operator has reset the projection to
-   * process all events again.
+   * Returns the state of a projection, and fails if the projection is known to have no view. The
+   * store learns whether there is a view only when an instance (the part of a projection that has
+   * one {@code ProjectionId}) starts. This method therefore does not fail if no instance is
+   * recorded, as after an operator has reset the projection to process all events again.
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)

@@ -97,6 +97,8 @@ public record ProjectionSkips(
    * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
    * is not failing on that event and has not skipped it earlier, or if the instance does not skip
    * the event within the timeout.
+   *
+   * @param key the key of the instance's {@code ProjectionId}
    */
   public CompletionStage<Done> skip(ProjectionState state, String key, String offset) {
     return monitor
@@ -195,9 +197,10 @@ public record ProjectionSkips(
    * instance has processed the event successfully.
    */
   private CompletionStage<Boolean> isFollowed(long build, String key, String offset) {
-    // Read the failing offset first and the stored order last. Otherwise the instance could skip
-    // the event and fail on the next event between the two reads, which would look as if it had
-    // processed the event without a skip.
+    // Read the failing offset first and the stored order last. With the reads reversed, the
+    // instance could skip the event and fail on the next event between them. This method would then
+    // see a pending order and a failure at another offset, and wrongly conclude that the instance
+    // had processed the event without a skip.
     return failingAt(build, key)
         .thenCompose(
             at ->

@@ -196,7 +196,8 @@ public final class StoredTable {
         .thenCompose(
             outcome -> {
               if (outcome.isEmpty()) {
-                // An earlier attempt may have deleted the row, and its response may have been lost.
+                // The row does not exist. After a retry, report it as deleted by this call, because
+                // an earlier attempt may have succeeded although its response was lost.
                 return completedStage(attempt > 1);
               }
               return switch (outcome.get()) {

@@ -113,9 +113,10 @@ final class BuildRules {
       }
       if (!ended.isEmpty()) {
         // Delete one key of each discarded build immediately, instead of leaving all keys to the
-        // sweep. A replica must remove deleted data from its files within a configured time limit,
-        // which counts from the moment at which the replica applies the deletion of a key. This
-        // deletion makes the limit count from now, and not from the start of the sweep.
+        // sweep. A replica must erase deleted data from its files by a deadline. It has one
+        // deadline for all its data, which counts from the oldest deletion that it has not erased
+        // yet. Deleting one key now therefore starts the clock, even if the sweep begins much
+        // later.
         ended.forEach(keys -> change.delete(keys.view()));
         change.put(sweepMark, sweepFrom.orElseThrow());
         change.followWith(MutationBuilder.FollowUp.SWEEP);
@@ -130,8 +131,10 @@ final class BuildRules {
    * An instance is the part of a projection that has one {@code ProjectionId}.
    *
    * <p>These sources are stored with the new build, so that the store knows which sources that
-   * build still has to read. Until an instance starts to read such a source, the store retains the
-   * deleted events of the source, and the projection's status reports that no instance reads it.
+   * build still has to read. When an entity deletes events that a projection still has to read, the
+   * store keeps them for that projection for a limited time. The stored sources make this work
+   * before the first instance has started. They also let the projection's status report the sources
+   * that no instance reads yet.
    */
   private List<Feed> formerSourcesOf(Header next) {
     if (!next.exists() || next.buildNumber() == header.buildNumber()) {

@@ -75,8 +75,8 @@ final class CommitRules {
    *
    * <p>The event store gives each write an increasing number, its <em>store offset</em>, which is
    * unrelated to the projection offsets that a commit stores. The revision is the store offset of
-   * the Raft group's last write plus one. The commit itself then gets a store offset that is at
-   * least as high as its revision. The next commit therefore has a higher revision.
+   * the Raft group's last write plus one. Each commit is itself a write and raises that store
+   * offset, so the next commit has a higher revision.
    *
    * <p>The request's own store offset is not used as the revision, because the group's writer (the
    * actor that proposes the writes) assigns it later, and the rows would then have to be encoded on
@@ -152,11 +152,13 @@ final class CommitRules {
       return change -> addIfItFits(offsets, change);
     }
     // A commit that does not fit into one Raft command is first stored in pieces, which are then
-    // applied (see ViewChange). The follow-up tells the group's writer what to do once the pieces
-    // are stored. With REPEAT_AND_SWEEP, the writer executes the request again. Any write first
-    // applies the remaining pieces, so the reply is sent only when the whole commit is applied.
-    // This needs offsets, because only they show the repeated request that the commit has already
-    // succeeded. With SWEEP, the writer replies at once, and applies the pieces in the background.
+    // applied to the rows (see ViewChange). The follow-up tells the group's writer what to do once
+    // the pieces are stored. With SWEEP, the writer replies at once, and applies the pieces in the
+    // background. REPEAT_AND_SWEEP delays the reply until the whole commit is applied: the writer
+    // executes this request again, and like every write to the projection, the repeated request
+    // first applies the remaining pieces. It then finds its offsets already stored, and returns
+    // COMMITTED above. A commit without offsets, such as an import of rows, cannot recognize its
+    // own success in this way, so it must not be repeated.
     var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new CommitRules(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
@@ -202,10 +204,14 @@ final class CommitRules {
    * Returns true if everything that the transaction has read is unchanged. Also loads the rows that
    * the transaction replaces.
    *
-   * <p>There is a fast path for a run that was the last to change rows of the view. The reads of a
-   * run reflect its previous commit, even if a follower served them (see {@link LocalReadRule}). If
-   * nobody else has changed a row since that commit, the rows are still as the run read them. Such
-   * a row has to be looked up again only if its index entries or its view version are needed.
+   * <p>There is a fast path if the latest change to the view's rows was made by the run that is now
+   * committing. The reads of a run reflect its previous commit, even if a follower served them (see
+   * {@link LocalReadRule}). Nobody else has changed a row since that commit, so all rows are still
+   * as the run read them. In this case, a row is looked up again only if its index entries or its
+   * view version may be needed.
+   *
+   * <p>The transaction's <em>reservation</em> identifies its run. A run that keeps conflicting with
+   * other runs also uses the reservation to ask for the right to commit next.
    */
   private boolean validate(Transaction transaction, ViewState view) {
     var run = transaction.reservation().run();
@@ -324,10 +330,10 @@ final class CommitRules {
 
   /**
    * Deletes the key of a row before the row is overwritten, so that the old value is later erased
-   * from disk. A put alone would leave the old value in the database files. The deletion of any
-   * key, however, makes a replica rewrite its database files within {@code
-   * pekko-raft.event-store.erase-within}. That rewrite removes all obsolete values, so one deleted
-   * key per commit is enough.
+   * from disk. A put alone would leave the old value in the database files. A delete, in contrast,
+   * schedules a rewrite of the replica's database files, which happens within {@code
+   * pekko-raft.event-store.erase-within}. That rewrite removes the obsolete values of all keys, so
+   * one deleted key per commit is enough.
    */
   private void markForErasure(String key, ViewChange batch) {
     batch.delete(keys.row(key));

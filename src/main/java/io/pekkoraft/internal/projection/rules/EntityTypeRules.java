@@ -100,9 +100,10 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
 
   /**
    * Checks that the offset of an instance that adds an entity type has not advanced since the
-   * instance started. The instance will read the added type only after its offset. When it starts,
-   * it therefore verifies that this is safe, for example because the type has no events up to that
-   * offset. If the offset has advanced since then, the instance could miss events of that type.
+   * instance started. The instance will skip all events of the added type up to its current offset.
+   * When the instance starts, it therefore verifies that this is safe, for example because there
+   * are no such events. If the offset has advanced since then, the instance could miss events of
+   * that type.
    *
    * @param checkedTo the offset that the instance had at the time of that verification
    * @throws SequenceConflict if another execution of the same instance, for example on a node with

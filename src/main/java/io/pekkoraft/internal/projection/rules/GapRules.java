@@ -12,8 +12,9 @@ import org.apache.pekko.Done;
 
 /**
  * Handles the requests that update the {@link ProjectionGap} of a build (the offsets and rows of a
- * projection since its creation or a rebuild). A build has a <em>gap</em> if deleted events were
- * physically removed from the store before the build had processed them.
+ * projection since its creation or a rebuild). Deleted events stay in the store for a while before
+ * they are physically removed. A build has a <em>gap</em> if such events were removed before the
+ * build had processed them.
  *
  * <p>There are three requests:
  *
@@ -23,11 +24,11 @@ import org.apache.pekko.Done;
  *   <li>{@link ChangeConsent} records that an operator agrees to a gap in advance, before any event
  *       is known to be missing ({@code GIVE}). If a gap is found later, the same kind of request
  *       turns that consent into an accepted gap ({@code USE}).
- *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type: the point in the
- *       store's order of writes at which the build begins to read it. The build ignores the
- *       entities that an operator had deleted as a whole by then. It receives none of their events,
- *       so it has no partial history of them, and their missing events are not a gap. See {@link
- *       SourceStarts}.
+ *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type: the offset of the
+ *       store's latest write just before the build first reads that tag or type. The build still
+ *       reads the earlier events, except those of entities that an operator had deleted as a whole
+ *       by then. It receives no event of such an entity, so it has no partial history of it, and
+ *       the missing events are not a gap. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

@@ -46,8 +46,8 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     }
     requireSameNamespace(request, before);
     // Keep the recorded sources if the request lists only some of them. The application may open
-    // its queries one after another, and the instance must not give up the slices of a query that
-    // has not been opened yet.
+    // its queries one after another, and the instance must keep the slices of a query that has not
+    // been opened yet.
     var isKnown = before.sources().containsAll(request.sources());
     if (!isKnown) {
       state.instances().forEach(other -> requireNoOverlap(request, other));
@@ -91,14 +91,14 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Wraps the decision for a {@link Commit}, a request that stores offsets, in the case that an
-   * operator sets these offsets.
+   * Extends the decision for a {@link Commit} (a request that stores offsets) with which an
+   * operator sets the offsets of instances.
    *
    * <p>For slices that an instance has taken over, the store records how far the former owner had
    * processed them, and the instance does not process those events again. If the operator moves the
-   * offset backward, the returned decision also clears these positions, so that all slices go back
-   * to the new offset; see {@link SliceHandover#offsetSet}. The offsets of partitions of an
-   * external source, such as Kafka, have no slices and need no adjustment.
+   * offset backward, the returned decision also clears the former owner's progress, so that all
+   * slices go back to the new offset; see {@link SliceHandover#offsetSet}. The offsets of
+   * partitions of an external source, such as Kafka, have no slices and need no adjustment.
    */
   RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {
     return change -> {
@@ -130,11 +130,19 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Rejects the request if its sources overlap with those of a recorded instance in a way that
-   * would repeat or miss events. An overlap between different slice ranges of one entity type is
-   * allowed, because {@link SliceHandover} then moves the common slices from one instance to the
-   * other. A projection with a view may have no other overlap, because the view would get the
-   * common events twice or not at all.
+   * Rejects the request if one of its sources overlaps with a recorded source of {@code other} in a
+   * way that would repeat or miss events. {@code other} may be the requesting instance itself, in
+   * which case two sources with the same slice range are always allowed.
+   *
+   * <p>Two queries by slices of one entity type may overlap, because {@link SliceHandover} then
+   * moves the common slices from one instance to the other. However, their ranges must differ,
+   * unless {@code other} has already lost all its slices to other instances.
+   *
+   * <p>For all other pairs of queries, the rule depends on whether the projection has a view. With
+   * a view, every overlap is rejected, because the view would get the common events twice or not at
+   * all. Without a view, only a switch between a query by slices and another kind of query, such as
+   * a query by tag, is rejected. A request that also lists the recorded source reads both queries,
+   * so it is not a switch.
    */
   private void requireNoOverlap(Register request, Instance other) {
     var isSameKey = other.key().equals(request.key());

@@ -41,7 +41,7 @@ public final class LocalReadRule {
    * Answers a read from the data of a replica, if the replica meets both conditions in the class
    * comment.
    *
-   * @param lastCommit any of the offsets that the run has stored with its latest transaction
+   * @param lastCommit any of the offsets that the run has stored with its last commit
    * @return the result of the read, or empty if the leader must answer the read instead
    */
   public static <R> Optional<R> answer(Read<R> read, StoredOffset lastCommit, ReadHandle replica) {

@@ -17,10 +17,13 @@ import org.apache.pekko.Done;
 
 /**
  * Handles the registration with which a projection instance starts. It decides whether the instance
- * may start, and records the tables, indexes and version that the instance's <em>release</em> (the
- * deployed version of the application) declares for the view, which is the set of tables that the
- * projection fills. A projection may also have no view. {@link InstanceRules} decides which events
- * the instance reads.
+ * may start, and records how the instance's <em>release</em> (the deployed code of the application)
+ * declares the view. {@link InstanceRules} decides which events the instance reads.
+ *
+ * <p>The <em>view</em> is the set of tables that the projection fills, if any. A release declares
+ * the view's tables, its indexes and a <em>view version</em>. That version is a number that the
+ * application increases when it changes the tables or the fields of their rows. A release counts as
+ * newer if it declares a higher view version.
  *
  * <p>A <em>build</em> consists of a projection's offsets and the rows of its view. A
  * <em>rebuild</em> starts a new build, which processes all events again. Readers see the rows of
@@ -75,10 +78,10 @@ record RegistrationRules(StoredBuild build) {
       // Compute it again for all rows, because this release may have corrected the index function.
       return view.refilling(ids, offset);
     }
-    // An index is complete if it covers all rows. If all indexes that this instance declares are
-    // complete, keep the stored list of indexes. An index that only another release declares then
-    // stays complete until this instance writes a row. Otherwise, store this instance's list, so
-    // that its indexes are computed for the existing rows.
+    // An index is complete if it covers all rows. If this instance declares an index that is not
+    // complete, store this instance's list of indexes, so that they are computed for the existing
+    // rows. Otherwise keep the stored list. An index that only another release declares then stays
+    // complete until this instance writes a row.
     return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 
@@ -121,9 +124,11 @@ record RegistrationRules(StoredBuild build) {
    * rejects the registration in them:
    *
    * <ul>
-   *   <li>The release has the same version as the newest release, but different fields or tables.
-   *   <li>The instance takes part in a rebuild, and its release has a lower version than the newest
-   *       release of the old build. The rebuild would replace newer rows with older ones.
+   *   <li>The release declares the same view version as the newest release, but different tables or
+   *       different fields of their rows.
+   *   <li>The instance takes part in a rebuild, and its release declares a lower view version than
+   *       the newest release of the old build. The rebuild would replace newer rows with older
+   *       ones.
    * </ul>
    */
   private Release newestWith(Release own) {

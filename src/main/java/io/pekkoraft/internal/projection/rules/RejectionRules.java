@@ -68,8 +68,11 @@ record RejectionRules(StoredBuild build) {
    * Extends the {@link RequestDecision} that retires an instance (an operator's declaration that
    * the application no longer starts it), so that it also removes the rejection of that instance.
    * Readers can then query the view again, although it lacks the events of the instance's tag or
-   * entity type. The rejection remains if that tag or entity type is still among the projection's
-   * sources, for example because other instances read other slices of the entity type.
+   * entity type.
+   *
+   * <p>The rejection remains if that tag or entity type is still among the projection's sources,
+   * for example because other instances read other slices of the entity type. A query would then
+   * return only a part of the rows for that tag or entity type.
    */
   RequestDecision<Boolean> retiring(String instance, RequestDecision<Boolean> retirement) {
     var read = SourcePositions.sourcesOf(build.state(Optional.empty()));

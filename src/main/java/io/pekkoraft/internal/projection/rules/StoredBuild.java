@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one build of a projection from the data of an event group (a Raft group of the event
- * store), for the rules that decide a request.
+ * store). Classes such as {@link ProjectionRules} use it to handle requests that read or change a
+ * projection, such as a request to store its offsets or to pause it.
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
  * since a rebuild started. Readers use the <em>served</em> build. While a view (the tables that a
@@ -67,9 +68,9 @@ final class StoredBuild {
 
   /**
    * Returns the names of the projections that are marked for a sweep. A sweep is a background task
-   * that deletes the keys of discarded builds. It also applies the rest of a change to a view that
-   * was too large for one Raft command, and is therefore applied in several steps (see {@link
-   * LargeChangeRules}).
+   * that deletes the keys of discarded builds. It also finishes large changes to a view. A change
+   * that does not fit into one Raft command is applied in several steps, and the sweep performs the
+   * steps that remain (see {@link LargeChangeRules}).
    */
   static List<String> listUnswept(ReadHandle store) {
     return names(store).stream()
@@ -175,8 +176,8 @@ final class StoredBuild {
 
   /**
    * Returns true if an instance is paused, either individually or as part of the whole projection.
-   * This is checked for every commit to a view, so the method reads the instance's record instead
-   * of the whole state.
+   * This is checked each time an instance writes to a view, so the method reads the instance's
+   * record instead of the whole state.
    */
   boolean isPaused(String instance) {
     var key = Optional.of(instance);

@@ -32,17 +32,17 @@ import org.apache.pekko.Done;
  *       taking effect. After a crash during this step, the group's next writer (the actor that
  *       proposes batches on the leader) deletes these pieces like those of any unfinished write:
  *       see {@link StagedKeys}.
- *   <li>A single put makes the view's state refer to the blob. From then on, the change is
- *       committed.
- *   <li>Each further write <em>applies</em> some pieces and deletes them. The last piece contains
- *       the projection's offsets, and the view state that no longer refers to the blob.
+ *   <li>A single put makes the view's metadata record, the {@link ViewState}, refer to the blob.
+ *       From then on, the change is committed.
+ *   <li>Each further write <em>applies</em> some pieces: it executes their mutations and deletes
+ *       the pieces. The last piece contains the projection's offsets, and a {@code ViewState} that
+ *       no longer refers to the blob.
  * </ol>
  *
  * During the third step, reads of the view wait, and any write to the projection first continues
  * that step. The second step also stores a mark that requests a sweep (the writer's background
  * work) for the projection, and a sweep applies the remaining pieces. A new writer finds this mark
- * in the data, so it finishes the change even after a restore from a backup. A change of 3 MiB
- * needs about 17 batches for the first step and 20 for the third.
+ * in the data, so it finishes the change even after a restore from a backup.
  */
 final class ViewChange {
   /**
@@ -159,9 +159,9 @@ final class ViewChange {
    * Returns a {@link RequestDecision} (a function that adds the mutations of one request to a
    * batch) that applies the next pieces of an unfinished large change.
    *
-   * <p>While such a change exists, each write or sweep of the projection runs this function instead
-   * of its own. The function therefore tells the writer to execute that request again instead of
-   * responding to it.
+   * <p>While such a change exists, a request to write to the projection or to sweep it only runs
+   * this function. The request's own work is then still undone, so the function tells the writer to
+   * execute the request again instead of responding to it.
    */
   static RequestDecision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();

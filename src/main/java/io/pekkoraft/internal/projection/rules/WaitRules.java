@@ -116,10 +116,10 @@ final class WaitRules {
   }
 
   /**
-   * Searches the group's data for a feed that has unprocessed entries up to the goal. The search is
-   * possible only if this group stores all events. The reader then waits for the returned feed. The
-   * method chooses the feed that is furthest behind, because the other feeds will probably have
-   * caught up by the end of that wait.
+   * Searches the group's data for a feed that has unprocessed entries up to the goal, so that the
+   * reader can wait for that feed. If there are several, the method chooses the feed that is
+   * furthest behind, because the others will probably have caught up by the end of that wait.
+   * Returns empty without a search if other Raft groups store events too.
    */
   private Optional<Behind> foundToBeBehind(List<Position> open) {
     if (!request.isOnlyGroup()) {
@@ -155,8 +155,8 @@ final class WaitRules {
 
   /**
    * Returns true if the goal is an event, and the projection may have skipped that event or an
-   * earlier event of its entity. The projection keeps a list of its skips, but a record in that
-   * list does not always identify the event exactly.
+   * earlier event of its entity. The reader's node then fails the wait. The projection keeps a list
+   * of its skips, but a record in that list does not always identify the event exactly.
    *
    * <p>The list is ignored for {@link WaitGoal.Current}. That goal covers all earlier writes, so a
    * single skip would otherwise make every later wait of that kind fail.

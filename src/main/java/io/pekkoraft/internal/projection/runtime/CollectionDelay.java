@@ -17,16 +17,16 @@ import org.apache.pekko.Done;
  * <p>The instance receives its events from a live query of the store. At 200 writes per second,
  * each event would otherwise need its own response from the store and its own replicated commit to
  * the view, which doubles the cost of a write. So each time the store notifies the query of new
- * events, the query pauses, and afterwards delivers the events of that pause together. A pause
- * delays only the events that are written after the notification. It therefore delays neither a
- * backlog of older events nor the first event after a quiet period.
+ * events, a <em>pause</em> begins. The query still delivers those events and all older ones at
+ * once. Only the events that are written during the pause wait, and are delivered together when it
+ * ends. A pause therefore delays neither a backlog nor the first event after a quiet period.
  *
  * <p>A reader on any node waits by sending a request to the leader of the view's Raft group, so
  * only that leader is aware of the reader. During a pause, the instance therefore keeps a {@link
  * WatchWaits} long poll open at that leader, and the response ends the pause. If the response
  * reports a waiting reader, the instance makes no pauses during the next second, and polls again
- * before that second is over. With a steady stream of waiting readers, no reader therefore has to
- * wait for the response to the poll.
+ * before that second is over. As long as readers keep waiting, each poll thus extends the period
+ * without pauses.
  *
  * <p>This class is thread-safe.
  */

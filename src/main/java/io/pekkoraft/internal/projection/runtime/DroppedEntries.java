@@ -342,8 +342,8 @@ final class DroppedEntries {
     }
 
     /**
-     * Returns the offset after which the source has not delivered anything yet. This is the run's
-     * latest offset, or the offset that this actor has stored if that is later.
+     * Returns the run's current position in the source, after which a trial starts to read. This is
+     * the run's latest offset, or the offset that this actor has stored if that is later.
      */
     private Object start() {
       var latest = run.offsets.latest().orElse(Offset.noOffset());

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * is, accepted for the handler but not yet committed.
  *
  * <p>The run needs to know how large an envelope is, and whether a query can resume directly after
- * it. A query cannot do so if, for example, an event adapter has split one event into several
- * envelopes and this envelope is not the last of them. The application's source is opaque, and an
- * envelope contains neither fact. The event store's queries inside the source therefore notify this
- * class of each element that they emit. This class matches the elements with the envelopes by their
- * offsets.
+ * it. A query may be unable to do so if an event adapter has split one event into several
+ * <em>parts</em> (see {@link SharedOffset}). An envelope contains neither fact, and the
+ * application's source is opaque. The event store's queries inside the source therefore notify this
+ * class of each <em>element</em>, which is a value that a query emits and from which the source
+ * makes an envelope. This class matches the elements with the envelopes by their offsets.
  *
  * <p>Only the run's stream calls {@link #receive}. The other methods are thread-safe, because the
  * source may contain an asynchronous boundary.
@@ -57,17 +57,22 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
    * Describes an offset that several elements may share, so that a query cannot resume exactly
    * after it.
    *
-   * <p>The parts of a split event normally have offsets of their own. There are two exceptions, in
-   * which parts get the event's offset minus one. First, an event has only four offsets, so if it
-   * has more parts, all parts from the third to the second-to-last share one. Second, an event that
-   * was imported from another journal has only one offset, which goes to its last part. For
-   * example, if the imported event at offset 100 is split in two, its first part gets 99, which may
-   * also be the offset of the previous event.
+   * <p>The last part of a split event has the event's offset, E. The store leaves the three offsets
+   * below E unused, so that the earlier parts can have offsets of their own: E-3, E-2 and E-1, in
+   * that order (see {@code Offsets.ofPart}). There are two cases in which a part has no offset of
+   * its own, and gets E-1:
    *
-   * <p>The offset objects are kept so that elements with equal offsets can be told apart by
-   * identity.
+   * <ul>
+   *   <li>The event has more than four parts. All parts from the third to the second-to-last then
+   *       share E-1.
+   *   <li>The event has kept its offset from another journal, which left no offsets unused. All
+   *       parts except the last then get E-1. For example, if such an event at offset 100 is split
+   *       in two, its first part gets 99, which may also be the offset of the previous event.
+   * </ul>
    *
-   * @param event the offset of the whole event
+   * The offset objects are kept so that elements with equal offsets can be told apart by identity.
+   *
+   * @param event the offset of the whole event, E
    * @param ofPart the offset object of the first part that has no offset of its own
    * @param ofEarlier the offset object of the element directly before that part if the two offsets
    *     are equal, and otherwise null. In the example, that element is the event at 99
@@ -191,14 +196,14 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
       sharedOffsets.remove(previous.offset());
     }
     // Find out whether the envelope is a part without an offset of its own. An entry in
-    // sharedOffsets does not prove that: if the source buffers elements, the query runs ahead, and
-    // this envelope may be the element before that part, which has an equal offset. Recognize that
-    // element by the identity of its offset object (SharedOffset.ofEarlier).
+    // sharedOffsets does not prove that. If the source buffers elements, the query may already have
+    // reported such a part while this envelope is still the previous event, which can have an equal
+    // offset. Recognize the previous event by the identity of its offset object, ofEarlier.
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
     // If the source has copied the offset object, it is identical to neither ofEarlier nor ofPart.
-    // The first envelope with this offset may then be the element before the part, so do not
-    // attribute it to the split event.
+    // The first envelope with this offset could then be either the previous event or the part, so
+    // leave partOf empty for it.
     var partOf =
         shared
             .filter(it -> it.ofEarlier() == null || it.ofPart() == offset || repeatsOffset)

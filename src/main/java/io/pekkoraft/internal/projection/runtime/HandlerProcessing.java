@@ -174,8 +174,9 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
      *
      * @param isSearch true if an operator has asked to skip the first envelope of the original
      *     group. A failing group is then split regardless of the strategy, in order to find the
-     *     envelope that fails. If the operator has not asked to skip the failing envelope, the
-     *     strategy applies to it, which may fail the projection instance
+     *     envelope that fails. That envelope may turn out to be a later one, which the operator's
+     *     request does not cover. The strategy then decides whether it is skipped or the projection
+     *     instance fails
      */
     CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * phase       waits for                            next phase
  * starting    the stored state                     running, or waiting
- * running     the run to terminate                 backingOff before a restart, else ended
+ * running     the run to terminate                 backingOff to retry a failure, or ended
  *             a directive                          restarting
  *             a request to stop                    stopping
  * restarting  the run to terminate                 starting
@@ -124,10 +124,10 @@ final class InstanceActor<O, E> {
   private final InstanceProgress progress;
 
   /**
-   * The first stored state that the instance read, or null until the store has responded. It shows
-   * whether a drop of the projection came before or after the start of this actor. After an earlier
-   * drop, the instance creates the projection again. After a later drop, it waits, so that it does
-   * not undo the drop (see {@link InstanceDirectives#reasonToWait}).
+   * The first stored state that the instance read, or null until the store has responded. If the
+   * projection was already dropped in this state, the instance creates the projection again. If the
+   * projection is dropped later, the instance waits, so that it does not undo the drop (see {@link
+   * InstanceDirectives#reasonToWait}).
    */
   private @Nullable ProjectionState first;
 

@@ -81,7 +81,8 @@ final class InstanceDirectives {
    * Returns the reason why the instance must not start a run now, or empty if it may start.
    *
    * @param first the first state that the instance read. If the projection had already been dropped
-   *     in that state, the instance is meant to create it again and does not wait
+   *     in that state, the instance was started after the drop. It then does not wait, and its run
+   *     creates the projection again
    */
   static Optional<Wait> reasonToWait(
       ProjectionState first, ProjectionState now, String key, BuildSelector selector) {

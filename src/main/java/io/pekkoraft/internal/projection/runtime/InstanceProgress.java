@@ -79,7 +79,7 @@ final class InstanceProgress {
 
   /**
    * The latest failure on a particular envelope, which is used to show where an exception occurred.
-   * The exception cannot be wrapped to carry this information, because Pekko's status observers
+   * This information is not carried by a wrapper exception, because Pekko's status observers must
    * receive the handler's original exception.
    */
   private Optional<EnvelopeFailed> lastLocated = Optional.empty();

@@ -28,7 +28,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * redelivery, or the topic may have been deleted and created again. This class therefore inspects
  * the consumer's settings and queries the broker.
  *
- * <p>The methods block. The steps of a run call them sequentially.
+ * <p>The methods block. A run calls them one at a time.
  */
 final class KafkaCheck {
   /**

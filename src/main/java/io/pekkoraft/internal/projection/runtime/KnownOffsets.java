@@ -33,11 +33,12 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>A source with a {@link MergeableOffset}, such as Kafka's, has a separate offset for each
  * partition, and partitions move between the instances while they are running. After such a
- * rebalance, the source may deliver a partition from its beginning, or from an offset that the
- * source read before another instance advanced it. Those envelopes have already been processed. The
- * revisions do not prevent a second commit for them, because this run may already know the latest
- * revision. The run therefore drops envelopes that are not beyond the <em>position</em> of their
- * partition, which is the latest delivered offset or else the stored offset.
+ * rebalance, the source may deliver a partition from its beginning, or from an outdated offset that
+ * another instance has since moved past. The source then repeats envelopes that have already been
+ * processed. The revisions do not prevent a second commit for them, because this run may already
+ * know the latest revision. The run therefore drops envelopes that are not beyond the
+ * <em>position</em> of their partition, which is the latest delivered offset or else the stored
+ * offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the
@@ -82,9 +83,11 @@ final class KnownOffsets {
   private final Set<Name> replaying = new HashSet<>();
 
   /**
-   * For each partition, the most recent ranges of offsets that the source has jumped over, for
-   * example because Kafka's log compaction has removed the records. The inner map has the exclusive
-   * end of a range as its key, and the exclusive start as its value. See {@link #wasOvertaken}.
+   * For each partition, the most recent ranges of offsets that the source has jumped over. A jump
+   * is harmless if the offsets in the range never arrive, for example because Kafka's log
+   * compaction has removed their records. If one of them does arrive later, the source has
+   * reordered its envelopes, which {@link #wasOvertaken} detects. The inner map has the exclusive
+   * end of a range as its key, and the exclusive start as its value.
    */
   private final Map<Name, TreeMap<Long, Long>> jumps = new HashMap<>();
 
@@ -248,9 +251,14 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns true if the envelope is another part of the record that was delivered last. A source
-   * that splits a record gives all parts the same offset, and these parts must not be dropped as
-   * redeliveries. {@link SourceOrder} decides whether the projection can accept them.
+   * Returns true if the application's source has split one element into several envelopes with the
+   * same offset, and this envelope is a further one of them. Such an envelope differs from the
+   * previous envelope, and must not be dropped silently as a redelivery. It is passed on to {@link
+   * SourceOrder}, which normally fails the run, because a restart between the two envelopes would
+   * lose the second.
+   *
+   * <p>An envelope that is itself a Kafka {@code ConsumerRecord} has not been split, so the result
+   * for it is always false.
    */
   private boolean isFurtherPart(Map<Name, Object> offsets, Object envelope) {
     return lastDelivery != null

@@ -31,9 +31,9 @@ public abstract class ProcessingStrategy<E> {
   /** The handler and the stream stages that a strategy has created for one run. */
   interface Started<E> {
     /**
-     * Returns the flow that processes the envelopes and stores their offsets. The flow emits one
-     * element for each commit or, in a projection with a view, for each batch of envelopes that it
-     * has collected.
+     * Returns the flow that processes the envelopes and stores their offsets. The flow normally
+     * emits one element for each commit. The flow of a view instead collects the envelopes into
+     * batches, and emits one element for each batch.
      */
     Flow<ReceivedEnvelope<E>, Done, NotUsed> flow();
 

@@ -79,9 +79,9 @@ import scala.concurrent.ExecutionContextExecutor;
  * since it was created or since a rebuild started. The rows belong to the projection's
  * <em>view</em>, a set of tables in the event store, if the projection has a view. The run also
  * records in the store which <em>feeds</em> its source reads. A feed is the ordered sequence of
- * entries that a query reads, such as all events with one tag. If a source reads by slices, the
- * store records which instance <em>owns</em> each slice, and one instance can take over slices from
- * another.
+ * events, durable state changes or persistence ids that a query reads, such as all events with one
+ * tag. If a source reads by slices, the store records which instance <em>owns</em> each slice, and
+ * one instance can take over slices from another.
  *
  * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
  * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
@@ -354,9 +354,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the initial offset. A view will lack the events up to that offset. For a view, an offset
-   * other than {@code NoOffset} is therefore also added to the projection's list of skipped events,
-   * so that the projection status shows operators that events are missing.
+   * Stores the initial offset. A view will lack the events up to that offset. The store keeps a
+   * list of the events that a projection has deliberately not processed, which operators see in the
+   * projection status. For a view, an offset other than {@code NoOffset} is therefore also added to
+   * that list.
    */
   private CompletionStage<Done> saveInitial(O offset) {
     if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
@@ -582,9 +583,9 @@ final class ProjectionRun<O, E> {
   // Methods for the InstanceActor. None of them blocks.
 
   /**
-   * Passes a newer stored state to the run's background work, such as filling a new index. The
-   * returned future completes when the work for this state is done. A failure of the work does not
-   * fail the run, and the work is retried with the next state.
+   * Passes a newer stored state to the run's background work, such as adding a view's existing rows
+   * to a new index. The returned future completes when the work for this state is done. A failure
+   * of the work does not fail the run, and the work is retried with the next state.
    */
   CompletableFuture<?> observe(ProjectionState state) {
     return runState.phase() == RunState.Phase.STREAMING && !isStopping()
@@ -656,8 +657,9 @@ final class ProjectionRun<O, E> {
    * executor. No row or offset may change before two other writes have completed:
    *
    * <ul>
-   *   <li>The write that records the feeds of the source, because the store may reject them (see
-   *       {@link RecordedSources}).
+   *   <li>The write that records the feeds of the source. The store rejects feeds that would make a
+   *       view wrong, for example if two instances would read the same events (see {@link
+   *       RecordedSources}).
    *   <li>Any write of the offset by {@link DroppedEntries}. While the run is idle, that class
    *       advances the stored offset past events that produce no envelope, for example because the
    *       source filters them out.
@@ -681,7 +683,10 @@ final class ProjectionRun<O, E> {
             executor);
   }
 
-  /** Stores an offset that does not belong to an envelope. If the write fails, the run fails. */
+  /**
+   * Stores an offset that does not belong to an envelope. {@link DroppedEntries} uses this method
+   * to move past events that the source has filtered out. If the write fails, the run fails.
+   */
   CompletionStage<Done> saveOffset(Object offset) {
     return failingRun(
         backOnExecutor(sources.recorded()).thenCompose(recorded -> save(Stream.of(offset))));
@@ -698,8 +703,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the offsets of processed envelopes. If the run has skipped events up to these offsets,
-   * the same commit records those skips.
+   * Stores the offsets of processed envelopes. The store keeps a list of <em>skipped</em> events
+   * for operators, and the same commit adds the run's skips up to these offsets to that list. A run
+   * skips an event that it cannot process if the recovery strategy, the setting {@code
+   * skip-unreadable} or an operator tells it to (see {@link RunSkips}).
    */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();

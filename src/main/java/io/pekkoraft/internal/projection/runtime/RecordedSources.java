@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
  * sequence of entries that a query reads, such as all events with one tag.
  *
  * <p>The store needs this list to reject a setup that would make a view (the tables that a
- * projection fills) wrong, such as two instances that read the same events. The list can grow
- * during a run, because the application's source may open another query at any time and on any
- * thread. This class is thread-safe.
+ * projection fills) wrong, such as two instances of the projection that read the same events. The
+ * list can grow during a run, because the projection's source (the application's {@code
+ * SourceProvider}) may open another query at any time and on any thread. This class is thread-safe.
  */
 final class RecordedSources {
   /**
@@ -64,7 +64,8 @@ final class RecordedSources {
   /**
    * Writes all added feeds to the store in one request. The store compares each request with the
    * stored list, which may still be that of the previous run. With one request per feed, the first
-   * request could therefore look to the store as if the source had stopped reading the other feeds.
+   * request would lack the other feeds, and the store could reject it because the instance seems to
+   * have stopped reading an entity type.
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();

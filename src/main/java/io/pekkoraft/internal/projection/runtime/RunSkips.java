@@ -44,9 +44,9 @@ final class RunSkips {
   private final Queue<AtOffset> withOffset = new ConcurrentLinkedQueue<>();
 
   /**
-   * The skips of stored entries that could not be deserialized, by the offset of the entry. Such an
-   * entry never becomes an envelope, so its skip is stored with the first commit whose offset is at
-   * or after the entry.
+   * The skips of stored entries (events or durable states) that could not be deserialized, by the
+   * offset of the entry. Such an entry never becomes an envelope, so its skip is stored with the
+   * first commit whose offset is at or after the entry.
    */
   private final Map<Long, SkipRecord> unreadable = new ConcurrentSkipListMap<>();
 
@@ -96,11 +96,13 @@ final class RunSkips {
 
   /**
    * Records that all the given envelopes are skipped, because they cannot be committed separately.
-   * They are normally the parts into which an event adapter has split one event, and a source
-   * cannot resume between such parts. If the source has filtered out the last part, it cannot
-   * resume until after a later event, so the envelopes then belong to several events. One record is
-   * therefore added for each distinct {@link ReceivedEnvelope#reference}, the text that identifies
-   * an event in the store's list of skipped envelopes.
+   * They are normally the parts into which an event adapter has split one event, and a source can
+   * resume only after the last part of an event. If the source has filtered out that last part, the
+   * next point at which the source can resume follows a later event. The envelopes then belong to
+   * several events.
+   *
+   * <p>One record is therefore added for each distinct {@link ReceivedEnvelope#reference}, the text
+   * that identifies an event in the store's list of skipped envelopes.
    */
   void addEach(List<? extends ReceivedEnvelope<?>> envelopes, SkipRecord skip) {
     var references = new HashSet<String>();
@@ -115,9 +117,9 @@ final class RunSkips {
   }
 
   /**
-   * Adds a record which states that the instance starts after the given initial offset, and so does
-   * not process the earlier events. The record shows operators that these events are missing. The
-   * caller must then store the offset.
+   * Records that the instance's offset is moved from the beginning of its source to the given
+   * initial offset, so that the instance does not process the earlier events. The record shows
+   * operators that these events are missing. The caller must then store the offset.
    */
   void addMove(Object offset) {
     var text = OffsetInspector.textOf(offset, /* showsData= */ true);

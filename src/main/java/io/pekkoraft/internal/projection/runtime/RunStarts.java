@@ -18,9 +18,11 @@ import java.util.stream.Collectors;
  * entity type.
  *
  * <p>A start is an offset in the event store, but it is not the offset at which reading begins. It
- * determines which deleted entities the projection ignores. If an operator has deleted a whole
- * entity, and the offset of that deletion is at or before the start, the projection receives none
- * of the entity's events. {@link SourceStarts} explains why.
+ * determines which deleted entities the projection ignores. If an operator deletes a whole entity
+ * at an offset up to the start, the projection receives none of the entity's events. If the
+ * deletion comes after the start, the store keeps the events for a limited time, so that the
+ * projection can still process them. The aim is that a projection processes either all or none of
+ * an entity's events (see {@link SourceStarts}).
  *
  * <p>A <em>build</em> consists of the offsets and rows that a projection has stored since it was
  * created or since its last rebuild began. A start is stored once per build, so usually only the

@@ -37,7 +37,7 @@ final class RunState<E> {
    */
   enum Phase {
     /**
-     * The run is asking the store to register it, which it needs before it can commit. The run of a
+     * The run is registering with the event store. Only a registered run can commit. The run of a
      * paused instance stays in this phase.
      */
     REGISTERING,

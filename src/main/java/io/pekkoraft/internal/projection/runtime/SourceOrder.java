@@ -172,8 +172,9 @@ final class SourceOrder {
     var offset = next.offset();
     requireNoQueryBehind(offset);
     var last = previous == null ? start : previous.offset();
-    // With at-least-once processing, check only Sequence and MergeableOffset. With other offset
-    // types, the source may legitimately resume before the stored offset, which loses no event.
+    // With at-least-once processing, check only Sequence and MergeableOffset. A source with another
+    // offset type, such as a timestamp, may deliberately resume before the stored offset. It then
+    // repeats envelopes, but loses none.
     var isChecked =
         guarantee != Guarantee.AT_LEAST_ONCE
             || offset instanceof Sequence
@@ -207,9 +208,10 @@ final class SourceOrder {
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
     // Accept an equal offset in three cases:
-    // 1. An event adapter has split an event, and the event store had no separate offset for this
-    // part. The part then carries an offset below that of its event, so a restart after this offset
-    // delivers the part again.
+    // 1. The envelope is a part of an event that an event adapter has split. Unlike a split in the
+    // source, this is safe. The event store normally gives each part an offset of its own. If it
+    // has too few, the remaining parts share the event's offset minus one. A restart after that
+    // offset reads the event again, so no part is lost.
     // 2. The source has a current query of durable states (see hasCurrentStates).
     // 3. The projection is at-most-once, and may therefore lose an envelope.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {

@@ -111,9 +111,10 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   /**
-   * Returns true if the query should skip an entry that cannot be deserialized. The run's {@link
-   * RunSkips} makes this decision and remembers the skip. When the run commits an offset that
-   * passes the entry, it must also add the entry to the stored list of skipped events.
+   * Returns true if the query should skip an entry that cannot be deserialized. The run may later
+   * commit an offset beyond that entry, and must then add the entry to the stored list of skipped
+   * events. The check therefore leaves the decision to the run's {@link RunSkips}, which remembers
+   * the skip.
    */
   @Override
   public boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {

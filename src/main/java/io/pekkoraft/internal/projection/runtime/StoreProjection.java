@@ -80,7 +80,7 @@ public final class StoreProjection<O, E>
           "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
     }
     // Reject the name here, because ProjectionBehavior would fail only after it has started the
-    // instance, and the instance would then never be stopped.
+    // projection, which would then never be stopped.
     if (!ActorPaths.isValidPathElement("projection-" + id.name())) {
       throw new IllegalArgumentException(
           "Pekko names an actor after "
@@ -106,7 +106,8 @@ public final class StoreProjection<O, E>
   }
 
   /**
-   * Starts the projection with the given store client instead of the actor system's default client.
+   * Starts the projection. It accesses its data in the event store through {@code stored}, instead
+   * of through the actor system's default client.
    */
   public RunningProjection run(ActorSystem<?> system, StoredProjection stored) {
     return new RunningInstance<>(system, this, stored);

@@ -45,8 +45,8 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /**
    * The unit for weighing large envelopes in a batch of steps. A step weighs 1, plus 1 for each
    * {@code BYTES_PER_STEP} bytes of its first envelope. A batch weighs at most {@link
-   * ViewWriter#MAX_STEPS}, so its envelopes occupy about 2 MiB at most, unless a single envelope is
-   * larger.
+   * ViewWriter#MAX_STEPS} (1,024), so its envelopes occupy about 2 MiB at most, unless a single
+   * envelope is larger.
    */
   private static final int BYTES_PER_STEP = 2048;
 
@@ -286,9 +286,12 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
 
     /**
      * Starts a backfill, which adds the existing rows to new indexes, if the stored state requires
-     * one. The backfill must not start before {@link #start} has checked that the index functions
-     * still compute the stored index keys. A backfill rewrites the keys of all indexes, so the
-     * check could then no longer detect that a function has changed.
+     * one.
+     *
+     * <p>The application defines each index by a function that computes a row's index keys. {@link
+     * #start} detects a changed function by comparing its results with the stored keys. The
+     * backfill must not begin before that comparison, because it rewrites the keys of all indexes
+     * and would thus hide the change.
      */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {

@@ -15,14 +15,18 @@ import java.util.stream.Stream;
  * <em>instance</em> is the part of the projection that runs under one {@code ProjectionId}, and
  * reads, for example, one tag or one slice range.
  *
+ * <p>A rebuild that would have a gap is refused, unless the operator accepts the gap with the
+ * option {@code --force}. That check covers only the tags and entity types that the projection is
+ * known to read, so an instance may still find a gap later. If the check finds no gap, {@code
+ * --force} is therefore stored as the operator's <em>consent</em> to such a later gap.
+ *
  * @param acceptedTo the offset up to which the application or an operator has accepted that events
  *     are missing, or 0 if no gap has been accepted
  * @param isMissed true if the build has missed events whose loss nobody has accepted
- * @param consentTo the offset up to which an operator has agreed in advance that events may be
- *     missing, or 0 if there is no such consent. The operator gives this consent by forcing a
- *     rebuild while no gap is known. If an instance then finds a gap, {@code acceptedTo} is raised
- *     to this value. The consent is not written to an export file of the event store, so after an
- *     import the operator has to consent again
+ * @param consentTo the store's offset at the time of the consent, or 0 if there is no consent. If
+ *     an instance finds a gap, {@code acceptedTo} is raised to this value. The consent is not
+ *     written to an export file of the event store, so after an import the operator has to consent
+ *     again
  * @param starts the {@link Start} of each tag or entity type that the build reads
  * @param rejections the instances that could not start because of a gap, if the projection fills a
  *     view (a set of tables in the event store)
@@ -43,7 +47,8 @@ public record ProjectionGap(
    *
    * @param source the tag or entity type, with all its slices
    * @param offset the offset of the store's latest write at that point, or 0 if the build must not
-   *     ignore any entity
+   *     ignore any entity. For example, a build that continues the work of another projection needs
+   *     the remaining events of all entities
    */
   public record Start(Feed source, long offset) {}
 

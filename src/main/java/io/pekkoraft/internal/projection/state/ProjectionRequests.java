@@ -67,8 +67,8 @@ public final class ProjectionRequests {
     /**
      * Returns the number of the build whose state the store loads in order to process the request.
      * The default is the served build. This is not always the build that the request changes. For
-     * example, {@link RecordGap} keeps the default, and changes the build that its own {@code
-     * buildNumber} names.
+     * example, {@link RecordGap} may change a build that does not exist yet. It keeps the default,
+     * and names the build to change in its own {@code buildNumber}.
      */
     default long inBuild() {
       return SERVED;
@@ -106,10 +106,10 @@ public final class ProjectionRequests {
    *     recorded sources are kept
    * @param tables the tables that the view declares. Only their names and key types are used
    * @param checkedTo the offset of the instance when its run started. It matters only if {@code
-   *     sources} adds an entity type to an existing instance, which will read that type only after
-   *     its offset. The caller has checked that starting the new type at {@code checkedTo} is safe.
-   *     The store rejects the request if another run has since advanced the offset, because the
-   *     instance could then miss events of that type
+   *     sources} adds an entity type to an existing instance. The instance will not read the events
+   *     of that type up to its current offset. The caller has checked that leaving them out is
+   *     acceptable up to {@code checkedTo}, for example because there are none. The store rejects
+   *     the request if another run has since advanced the offset beyond {@code checkedTo}
    */
   public record Register(
       String name,
@@ -156,9 +156,9 @@ public final class ProjectionRequests {
   /**
    * Claims the slices of the sources that an instance has registered. Slices move between instances
    * when the number of instances changes (see {@link SliceHandover}). An instance repeats this
-   * request while other instances still own slices that it wants. An owner sends the request to
-   * show that it is still alive, and so keeps its slices. The request does nothing if the build has
-   * been discarded.
+   * request while other instances still own slices that it wants. An instance that owns such slices
+   * sends the request too, to show that it is still alive and so keep them. The request does
+   * nothing if the build has been discarded.
    */
   public record ClaimSlices(String name, @JsonProperty("generation") long buildNumber, String key)
       implements Write<Done> {
@@ -180,8 +180,8 @@ public final class ProjectionRequests {
    *
    * <p>The store normally retains deleted events until an instance has processed them, but does not
    * do so for a retired instance. There is one exception. If other instances still read other
-   * slices of the same entity type, the retired instance's slices still count as unprocessed, and
-   * their deleted events are retained.
+   * slices of the same entity type, the projection still needs that type. The retired instance's
+   * slices then count as unprocessed, and their deleted events are retained.
    *
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs
@@ -258,14 +258,16 @@ public final class ProjectionRequests {
      * again. It is returned in two cases:
      *
      * <ul>
-     *   <li>An operator sets an offset, which is marked by the run number 0. This may also move the
-     *       offset backward, so that processed events count as unprocessed again.
-     *   <li>An offset has a revision of at most 2, which includes {@link #ANY_REVISION}. Such a
-     *       commit may reveal that the projection reads from somewhere other than this store, so
-     *       that waiting is pointless. The store concludes this if no instance has registered a
-     *       source by the second write of its offset. The first write may only store the
-     *       application's initial offset (see {@link WaitGoal#hasForeignSource}).
+     *   <li>An operator sets an offset, which is marked by the run number 0. The offset may move
+     *       backward, so that processed events count as unprocessed again.
+     *   <li>The commit may be the first or second write of an offset. An offset's revision counts
+     *       its writes, so the revision is then 1, 2 or {@link #ANY_REVISION}.
      * </ul>
+     *
+     * An early write can show that the projection reads from an external system such as Kafka, in
+     * which case waiting is pointless. A projection that reads from this store registers a source
+     * before it writes any offset for the second time. It may write an offset once before that, to
+     * store the application's initial offset. See {@link WaitGoal#hasForeignSource}.
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -293,7 +295,8 @@ public final class ProjectionRequests {
    *
    * @param instance the key of the committing instance, or empty for an operator. The store rejects
    *     the changes if this instance is paused
-   * @param indexes the ids of the indexes for which the changes contain entries
+   * @param indexes the ids of the view's indexes for which the caller has computed the {@link
+   *     RowChange#indexKeys index keys} of the changed rows
    * @param changes the changed rows, with at most one change per key
    * @param reservation a request for the right to commit next, so that a run whose commits keep
    *     conflicting with those of other runs does not starve. The store records the reservation
@@ -344,7 +347,8 @@ public final class ProjectionRequests {
    *
    * @param revision the revision that was read, or 0 if the row did not exist
    * @param rowBytes the number of bytes that the row contributes to the size of its view, excluding
-   *     index entries
+   *     index entries. If the commit changes the row, this value can save the store from reading
+   *     the row again to update the size
    */
   public record RowRead(String key, long revision, int rowBytes) {
     public static RowRead of(Row row) {
@@ -433,7 +437,7 @@ public final class ProjectionRequests {
     /**
      * The projection was paused, rebuilt or dropped, the build is {@linkplain
      * ChangeRebuild.Step#FREEZE frozen} for a rebuild, or the instance was {@linkplain
-     * RetireInstance retired} or now has other slices.
+     * RetireInstance retired} or its set of slices has changed.
      */
     INTERRUPTED
   }
@@ -586,8 +590,9 @@ public final class ProjectionRequests {
    * Reads the state of a projection.
    *
    * @param key the key of one instance, or empty to read all instances and offsets. With a key, the
-   *     result contains only that instance, its offset and, for a source with partitions such as
-   *     Kafka, the offsets of the partitions, which all instances share
+   *     result contains only that instance, its offset, and any offsets of partitions. A projection
+   *     has offsets of partitions if it reads from an external system such as Kafka, and all its
+   *     instances share them
    */
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
       implements Read<ProjectionState> {
@@ -656,9 +661,11 @@ public final class ProjectionRequests {
    * @param isOnlyGroup true if that event group also stores all events. If false, and the goal is a
    *     {@link WaitGoal.Event}, the caller must already have filled in the offset and the tags of
    *     that event
-   * @param entries what the caller has found in the event groups about the view's backlog. Each
-   *     element names a source that has unprocessed events or durable states, and an offset up to
-   *     which the view must process that source
+   * @param entries the view's backlog in all event groups, which the leader cannot search itself if
+   *     there are several groups. Each element names a source that has unprocessed events or
+   *     durable states, and the offset up to which the view must process that source to reach the
+   *     goal. The list is empty unless the caller has just searched the groups, which it does when
+   *     a {@link WaitReply} leaves the decision to it
    * @param holdMillis the maximum time for which the leader holds the request. After that time, the
    *     leader replies with the reason why the goal has not been reached
    */
@@ -688,7 +695,8 @@ public final class ProjectionRequests {
    * @param goal the goal of the request, with its offset filled in if the leader has looked it up
    * @param obstacle the reason why the view does not include the goal yet, if the leader knows one
    * @param state the state of the projection, present if the leader has found no obstacle but
-   *     leaves the final decision to the caller
+   *     cannot confirm that the view includes the goal, for example because other event groups may
+   *     hold unprocessed events. The caller then decides
    * @param hasSkipped true if the projection's list of skipped envelopes has an entry that
    *     {@linkplain WaitGoal.Event#mayLack may concern the goal}
    */
@@ -731,16 +739,20 @@ public final class ProjectionRequests {
 
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
-   * an offset. The build ignores the entities that an operator has deleted as a whole up to that
-   * offset, so that their missing events do not count as a gap (see {@link SourceStarts}). The
-   * request does nothing if that tag or entity type already has a start, if the build has already
-   * read from it, or if the build has been discarded.
+   * an offset that marks the current point in the store's order of writes. The build ignores every
+   * entity that an operator has deleted or erased before that point, so the missing events of such
+   * an entity do not count as a gap (see {@link SourceStarts}). The request does nothing if that
+   * tag or entity type already has a start, if the build has already read from it, or if the build
+   * has been discarded.
+   *
+   * <p>Two tags can have different starts. If an entity has events under both tags and was deleted
+   * between the two starts, the build receives only some of its events, which is a gap. Before it
+   * sends this request, the caller therefore searches for such entities, among those deleted
+   * between {@code basedOn} and the new start.
    *
    * @param basedOn the lowest start among the build's other tags ({@link
-   *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request also does nothing
-   *     if that value has changed. An entity that was deleted between the starts of two tags is
-   *     ignored under only one of them, so the caller has used this value to search for such
-   *     entities
+   *     SourceStarts#firstOfOtherTags}), as the caller has read it. The request does nothing if
+   *     that value has changed, because the caller's search may then be incomplete
    */
   public record FixStart(
       String name,
@@ -914,9 +926,9 @@ public final class ProjectionRequests {
       PageSource source, long count, List<Row> rows, List<Bytes> positions, Optional<Bytes> next) {}
 
   /**
-   * Describes the state of the view from which a page was read. A reader compares the values of two
-   * pages to detect that the view was {@linkplain Clear cleared} between them, or that a commit
-   * that needed several Raft commands was applied between them.
+   * Describes the state of the view from which a page was read. A reader compares this record
+   * across two pages to detect that the view was {@linkplain Clear cleared} between them, or that a
+   * commit that needed several Raft commands was applied between them.
    *
    * @param clearedIn a number that changes whenever the view is cleared ({@link Header#clearedIn})
    * @param largeChange a number that identifies the latest commit that needed several Raft commands
@@ -952,8 +964,8 @@ public final class ProjectionRequests {
    * the rows. The request does nothing if the projection exists.
    *
    * <p>The store keeps a build number even for a dropped projection, and dropping increases that
-   * number. The request also does nothing if the stored number differs from that of {@code state},
-   * so a late request cannot bring back a dropped projection.
+   * number. The request also does nothing if that build number differs from the build number in
+   * {@code state}, so a late request cannot bring back a dropped projection.
    */
   public record ImportProjection(ProjectionState state) implements Write<Done> {
     @Override

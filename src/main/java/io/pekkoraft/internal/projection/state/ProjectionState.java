@@ -28,9 +28,10 @@ import java.util.stream.Stream;
  *     processing them
  * @param gap the information about deleted events that were physically removed before the build had
  *     read them
- * @param formerSources the tags and entity types that the previous build read, if this build became
- *     the served build before any instance had started in it. They tell the store which sources
- *     this build still has to read, even before an instance has started to read them
+ * @param formerSources the tags and entity types that the previous build read. They tell the store
+ *     what this build has to read, even before its instances have started. They are recorded only
+ *     if this build replaced the served build before any instance had started in it, as happens
+ *     when a rebuild discards the old build at once
  * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
  *     if there is no such build
  */
@@ -71,11 +72,11 @@ public record ProjectionState(
    * @param buildNumber the number of the build. It is part of the stored keys of the build's
    *     offsets and rows, so increasing it discards all of them at once
    * @param pause the latest request to pause or resume all instances
-   * @param clearedIn the number of the latest build that readers saw while it was still empty. Such
-   *     a build replaces the served build at once, without being filled next to it first, for
-   *     example when an operator drops (deletes) the projection. A query that reads a view page by
-   *     page fails if this number changes between two pages. The switch to a rebuild does not
-   *     change the number, so the query can continue across that switch
+   * @param clearedIn the number of the latest build that readers saw while it was still empty. The
+   *     number changes when the projection is cleared, which means that an empty build replaces the
+   *     served build at once. For example, dropping (deleting) a projection clears it. A query that
+   *     reads a view page by page fails if this number changes between two pages. The switch to a
+   *     rebuild does not change the number, so the query can continue across that switch
    */
   public record Header(
       @JsonProperty("generation") long buildNumber,
@@ -217,7 +218,8 @@ public record ProjectionState(
    *
    * @param key the key of the instance's {@code ProjectionId}
    * @param sources the queries of this store that the instance reads, such as tags or slice ranges.
-   *     Empty if it reads another source, such as Kafka
+   *     Only a limited number of queries is listed individually. Empty if it reads another source,
+   *     such as Kafka
    * @param ownership the slices that the instance <em>owns</em>, which means that it records how
    *     far they are processed. The instance has one {@link Share} for each such range of slices
    * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no

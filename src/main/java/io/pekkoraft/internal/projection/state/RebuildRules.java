@@ -75,7 +75,8 @@ public final class RebuildRules {
    *       such as a tag.
    * </ul>
    *
-   * A topic or a tag does not reveal which entity types the rebuild must read to replace it.
+   * <p>A source that reads a slice range covers one entity type. A Kafka topic or a tag may contain
+   * events of any entity types, so it is unknown which sources the rebuild needs to replace it.
    */
   private static boolean hasOtherKindOfSource(ProjectionState served) {
     return hasForeignSource(served)

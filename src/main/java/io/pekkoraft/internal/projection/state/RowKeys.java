@@ -40,7 +40,8 @@ public final class RowKeys {
 
   /**
    * Returns the id that identifies an index within the whole view, for example {@code
-   * orders/customer:text}. An index of the unnamed table has no prefix.
+   * orders/customer:text}. That is the index {@code customer} of the table {@code orders}, with
+   * values of type {@code text}. An index of the unnamed table has no prefix.
    */
   public static String indexId(String table, String idInTable) {
     return table.equals(UNNAMED) ? idInTable : table + '/' + idInTable;

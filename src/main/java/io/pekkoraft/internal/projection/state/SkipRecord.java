@@ -20,9 +20,9 @@ import java.util.Optional;
  * @param at the time of the skip, in milliseconds since 1970
  * @param event the identity of the event, which stays available after the event is deleted. Empty
  *     if the envelope does not come from this store, or if version 0.3.0 of this library wrote the
- *     record. An instance can identify only the event that the store's query has emitted last. The
- *     value is therefore also empty if the query had already emitted a later event when the
- *     instance received the envelope, for example because the application buffers the source
+ *     record. It can also be empty if the application buffers the source. An instance identifies an
+ *     envelope by comparing its offset with that of the event that the store's query has emitted
+ *     last, and with a buffer, the query may already have emitted a later event
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {

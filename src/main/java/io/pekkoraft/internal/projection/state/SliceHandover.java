@@ -17,9 +17,10 @@ import java.util.stream.Stream;
  * a rolling deployment. The store applies these rules to the stored state when an instance
  * registers its <em>sources</em>. Each source is a {@link Feed}, such as a tag or a slice range of
  * an entity type. An instance <em>reads</em> a slice if the slice is among its registered sources,
- * even while the instance is not running. An instance <em>owns</em> a slice if it records how far
- * that slice is processed. It keeps a slice that it no longer reads until another instance takes
- * that slice.
+ * even while the instance is not running. An instance <em>owns</em> a slice if the instance's
+ * stored state records how far that slice is processed. An instance that no longer reads a slice
+ * still owns it until another instance takes it over. An instance is identified by the <em>key</em>
+ * of its {@code ProjectionId}.
  *
  * <p>One offset per instance is not enough for such a change. Suppose that slices 0-511 are
  * processed up to offset 70 and slices 512-1023 up to offset 90, and that one new instance replaces
@@ -87,7 +88,7 @@ public final class SliceHandover {
    * Returns the state in which an instance is marked as given up, which means that an operator has
    * declared with {@code ctl retire} that the instance no longer runs. The instance's offset
    * receives a new revision. If the instance is in fact running, the store therefore rejects its
-   * next commit, and the instance removes the mark when it restarts.
+   * next commit. The instance then restarts and registers again, which removes the mark.
    */
   public static ProjectionState giveUp(ProjectionState state, Instance instance) {
     return new SliceHandover(state, instance, instance.sources(), 0)
@@ -119,8 +120,8 @@ public final class SliceHandover {
   /**
    * Returns the state with the shares of an instance adjusted to an offset that an operator has
    * set. If the offset moves backward, all slices that the instance reads go back to that offset.
-   * If it moves forward, the shares stay unchanged, so a share that is already processed beyond the
-   * new offset does not repeat its events.
+   * If it moves forward, the shares stay unchanged. The instance then still skips the processed
+   * events of a share that is ahead of the new offset.
    *
    * @throws SequenceConflict if the instance is waiting for slices, because their handover would
    *     overwrite the offset
@@ -168,11 +169,12 @@ public final class SliceHandover {
       shares.addAll(current.without(sources));
     }
     // Choose the offset from which the slices that never had an owner are read. If the instance has
-    // read other slices of their entity type, its offset applies only to those slices, so the new
-    // slices start at 0. Otherwise, they start at the instance's offset. For a new instance, that
-    // may be an initial offset from the application. An existing instance that adds an entity type
-    // has already checked whether this would leave out events that it needs (see
-    // GapDetector.admit).
+    // read other slices of the same entity type, its offset only says how far those other slices
+    // are processed, so the new slices start at 0. If the entity type is new to the instance, the
+    // new slices start at the instance's offset. A new instance thus respects an initial offset
+    // that the application has set. An existing instance thus skips the added type's events up to
+    // its offset. GapDetector.admit has already looked for such events. If there are any, it
+    // normally rejects the added type, unless the application or an operator accepts their loss.
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }
@@ -225,7 +227,7 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns true if the instance, under the same key, now reads different slice ranges than before.
+   * Returns true if the instance now reads different slice ranges than it had registered before.
    */
   private boolean hasOtherSlices() {
     return !sources.containsAll(bySlices(before.sources()))

@@ -13,9 +13,9 @@ import java.util.List;
  *     (the queries that it currently reads) or entirely outside them. A range is outside if the
  *     instance has stopped reading it, for example with a new release of the application. The
  *     instance keeps such a range so that the next owner knows how far the range is processed
- * @param changedAt the revision of the instance's stored offset (its recorded progress) right after
- *     the last handover, or 0 if there has been no handover. The revision counts the writes of that
- *     offset. A running instance detects a handover by an increase of this value
+ * @param changedAt the revision (the number of writes) that the instance's stored offset had right
+ *     after the last handover, or 0 if there has been no handover. A running instance detects a
+ *     handover by an increase of {@code changedAt}
  * @param askedAt the time at which another instance asked to take over some of the slices, in
  *     milliseconds since 1970, or 0 if no such request is pending. An owner that is still running
  *     resets the value to 0, and thereby keeps the slices. If it does not do so within {@link

@@ -54,8 +54,8 @@ public final class SourcePositions {
    *       sources of the previous build}.
    * </ul>
    *
-   * Apart from the second case, the result is empty until an instance has run a query of this
-   * store.
+   * Apart from the second case, the result is empty until an instance has run a query on this
+   * library's event store. An external source, such as Kafka, has no positions.
    */
   public static List<Position> of(ProjectionState state) {
     var positions = new ArrayList<Position>();
@@ -125,9 +125,10 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns the sources of the previous build that the next build does not read. If the next build
-   * has sources, but none in common with the previous build, the result is empty. The application
-   * is then assumed to have replaced the sources on purpose, for example tags with slices.
+   * Returns the sources of the previous build ({@code former}) that are missing from the sources of
+   * its rebuild ({@code next}). If the rebuild has sources, but none in common with the previous
+   * build, the result is empty. The application is then assumed to have replaced the sources on
+   * purpose, for example tags with slices.
    */
   public static List<Feed> leftOut(List<Feed> former, List<Feed> next) {
     var isReplaced = !next.isEmpty() && next.stream().noneMatch(former::contains);

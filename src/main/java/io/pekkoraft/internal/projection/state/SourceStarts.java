@@ -9,25 +9,27 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Decides which removed entities a build of a projection ignores. A build consists of the offsets
- * and rows that a projection has stored since it was created or since a rebuild started. A
- * projection runs as one or more instances, which divide the events among themselves. An entity is
- * <em>removed</em> when an operator deletes it as a whole, with the command {@code delete-entity}
- * or {@code erase}. Its events are then marked as deleted, and are <em>swept</em> (physically
- * deleted) later.
+ * Decides which removed entities a build of a projection ignores. A <em>build</em> is one pass of a
+ * projection over the events, with the offsets and rows that it stores. A build begins when the
+ * projection is created or when a rebuild starts. A projection runs as one or more instances, which
+ * divide the events among themselves.
  *
- * <p>Normally, a build has a <em>gap</em> if events were swept before it had read them, and its
- * status then reports it as incomplete. If the events of every removed entity counted as a gap, all
- * new views (read models in the event store) of an application that has ever erased a customer
- * would be incomplete.
+ * <p>An entity is <em>removed</em> when an operator deletes it as a whole, with the command {@code
+ * delete-entity} or {@code erase}. Its events are then marked as deleted, and are <em>swept</em>
+ * (physically deleted) later. Normally, a build has a <em>gap</em> if events were swept before it
+ * had read them, and its status then reports it as incomplete. If the events of every removed
+ * entity counted as a gap, all new views (read models in the event store) of an application that
+ * has ever erased a customer would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
  * the offset of the store's latest write, taken after an instance has added the source to the
  * projection's stored state, and before any instance reads from the source. The build receives no
- * event of an entity that was removed up to the start, even if the event is still stored. If an
- * entity is removed later, the store delays the sweep of its events until the build has processed
- * them. That delay is limited, and a sweep of unprocessed events causes a gap. So a view contains
- * either all or none of a removed entity's events, unless it reports that it is incomplete.
+ * event of an entity that was removed up to the start, even if the event is still stored.
+ *
+ * <p>If an entity is removed after the start, the store delays the sweep of its events until the
+ * build has processed them. That delay is limited, and a sweep of unprocessed events causes a gap.
+ * So a view contains either all or none of a removed entity's events, unless it reports that it is
+ * incomplete.
  *
  * <p>The start belongs to the source and not to an instance, so it stays the same when slices move
  * between instances. The state that is passed to each method must list all instances of the
@@ -42,7 +44,7 @@ public final class SourceStarts {
 
   /**
    * A placeholder for a start that has not been stored yet. The actual start will be later than all
-   * removals so far, so this value ignores all of them.
+   * removals so far, so a build with this value ignores all removed entities.
    */
   public static final long PENDING = NeededEvents.ALL_REMOVALS;
 
@@ -64,9 +66,11 @@ public final class SourceStarts {
 
   /**
    * Returns the start of the tag or entity type to which a feed belongs. A feed consists of the
-   * entries that one query reads, such as the events of a slice range. If no start is stored, the
-   * result is {@link #PENDING} for a source from which the build has not read yet, and {@link
-   * #BEGINNING} for any other source.
+   * entries that one query reads, such as the events of a slice range.
+   *
+   * <p>If no start is stored and the build has not read from the source yet, the result is {@link
+   * #PENDING}. If the build has read from the source without a stored start, as version 0.3.0 did,
+   * the result is {@link #BEGINNING}.
    */
   public static long of(ProjectionState state, Feed feed) {
     return state.gap().startOf(feed).orElseGet(() -> isUnread(state, feed) ? PENDING : BEGINNING);

@@ -23,9 +23,10 @@ import java.util.stream.Stream;
  *     unchanged. The store can omit most of that check for the last writer, because nobody else has
  *     changed a row since that run's previous commit
  * @param newest of the releases that have started, the release that declares the highest version of
- *     the view. A release with a lower version than this must not commit a transaction that reads
- *     or changes a row written with a higher version than its own. An operator lifts that
- *     restriction with {@code ctl roll-back}, which resets this value
+ *     the view. This value protects rows from older releases. For example, while {@code newest} has
+ *     version 3, a release with version 1 cannot commit a transaction that reads or changes a row
+ *     written with version 2 or 3. An operator lifts that restriction with {@code ctl roll-back},
+ *     which resets this value
  */
 public record ViewState(
     List<Table> tables,
@@ -103,9 +104,9 @@ public record ViewState(
    * @param declared the sorted ids of the indexes for which entries are currently written
    * @param complete the ids of the complete indexes
    * @param backfillFrom the key at which the backfill continues, or empty if no backfill is
-   *     pending. The rows from this key on may have entries for a different set of indexes. The key
-   *     is never that of a deleted row. Otherwise, this field would keep a copy of the key after
-   *     the row has been erased from disk
+   *     pending. The rows from this key on may have entries for a different set of indexes. If the
+   *     row with this key is deleted, the field moves past it, because deleted data, including its
+   *     key, must not remain on disk
    * @param changedAt the offset (the position in the order of all writes to the event store) of the
    *     last write that changed the declared indexes or advanced the backfill
    * @param failedRows for each failed index, the number of rows whose index values could not be

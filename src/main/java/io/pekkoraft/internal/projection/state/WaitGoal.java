@@ -77,10 +77,12 @@ public sealed interface WaitGoal {
 
   /**
    * Returns true if the view reads from somewhere other than this store, such as Kafka, so that no
-   * goal can be reached. Such a view has no positions, but it has stored the offset of a Kafka
-   * partition, or has written an instance's offset more than once. A single write of an instance's
-   * offset proves nothing, because an instance stores the application's initial offset before it
-   * starts to read, and so before the store learns its feeds.
+   * goal can be reached. Such a view has no positions, although it has made progress.
+   *
+   * <p>Each instance saves its progress as an offset in whatever source it reads. The view has made
+   * progress if it has saved the offset of a Kafka partition, or if an instance's offset has been
+   * saved more than once. The first save proves nothing: an instance saves the application's
+   * initial offset before it starts to read, and so before the store learns its feeds.
    */
   static boolean hasForeignSource(ProjectionState state) {
     return SourcePositions.of(state).isEmpty()
@@ -105,8 +107,9 @@ public sealed interface WaitGoal {
     }
 
     /**
-     * Returns true if the event was not stored when the wait started, so that its tags are unknown.
-     * The event had then been physically removed, or its sequence number had never been used.
+     * Returns true if the store did not contain the event when the wait started, so that its tags
+     * are unknown. Either the event had already been physically removed, or no event had been
+     * written with this sequence number.
      */
     public boolean wasGone() {
       return tags().isEmpty();
@@ -189,9 +192,12 @@ public sealed interface WaitGoal {
     /**
      * Returns the positions of the retired instances that stopped before the event. An operator
      * retires an instance with {@code ctl retire} to declare that it no longer runs, so these
-     * positions will not advance. A position is omitted if {@link
-     * SourcePositions#of(ProjectionState)} also returns a position for its feed, for example
-     * because another instance reads that feed.
+     * positions will not advance.
+     *
+     * <p>A position is omitted if the view is still expected to process its feed in the entity's
+     * slice. For example, another instance may read that feed. If the view still reads other slices
+     * of the same entity type, it is expected to process this slice too. See {@link
+     * SourcePositions#of(ProjectionState)}.
      */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()

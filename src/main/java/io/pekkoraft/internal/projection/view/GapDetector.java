@@ -33,10 +33,15 @@ import org.apache.pekko.Done;
 
 /**
  * Detects and records the gaps of one build of a projection. A build is the offsets and rows of a
- * projection since it was created or since a rebuild started. Deleting an event only marks it, and
- * the store <em>sweeps</em> (physically deletes) it later. A build has a <em>gap</em> if events
- * were swept before it had read them. The application or an operator can <em>accept</em> a gap.
- * Otherwise, the build has <em>missed</em> the events.
+ * projection since it was created or since a rebuild started.
+ *
+ * <p>Deleting an event only marks it, and the store <em>sweeps</em> (physically deletes) it later.
+ * The store delays the sweep while a projection still needs the event, but only for a limited time.
+ * A build has a <em>gap</em> if events were swept before it had read them. The application or an
+ * operator can <em>accept</em> a gap, that is, agree to do without those events. Otherwise, the
+ * build has <em>missed</em> the events, and operators get a warning. A running projection continues
+ * with the remaining events in both cases. But a projection may not begin to read a feed with a gap
+ * that nobody accepts (see {@link #admit}).
  *
  * <p>A projection runs as one or more instances, one for each {@code ProjectionId}. An instance
  * reads <em>feeds</em>, such as a tag or a slice range of an entity type. The feeds that the store
@@ -46,8 +51,8 @@ import org.apache.pekko.Done;
  * <p>For each feed, the store remembers up to which offset events have been swept. A lower position
  * means a gap, and any node can detect this, even while the projection is paused. For example, an
  * instance at offset 70 has a gap if event 80 of its tag has been swept. Once the instance has
- * passed offset 80, nothing would reveal the gap any more. So the instance's query waits at that
- * point until the gap has been recorded.
+ * passed offset 80, nothing would reveal the gap any more. So the instance's query continues only
+ * after the gap has been recorded.
  *
  * <p>An entity is <em>removed</em> if an operator deletes it as a whole. A build <em>from
  * scratch</em> relies on no results of an earlier build or of another projection. Such a build
@@ -67,19 +72,25 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Checks that an instance may begin to read a feed, before the store records the feed as a
-   * source. The check passes if the instance would miss no events, if the projection has already
-   * begun to read the feed, or if the application or an operator accepts the missing events. An
-   * instance can miss events in two ways:
+   * source. The check passes if the instance would miss no events, or if the application or an
+   * operator accepts the missing events. It also passes if the projection has already begun to read
+   * the feed. A gap then does not stop the projection, and is only {@linkplain #record recorded}.
+   *
+   * <p>An instance can miss events in two ways:
    *
    * <ul>
    *   <li>Events that it needs have been swept.
    *   <li>It adds the feed to its existing sources. All sources of an instance share one offset, so
-   *       it would skip the new feed's events before that offset. This is checked only if the
-   *       projection has a view (a read model in the event store), or if an instance that reads by
-   *       slices begins to read another entity type.
+   *       it would skip the new feed's events before that offset.
    * </ul>
    *
-   * @param begunIn the stored state at the time when the instance last started or restarted
+   * The second check applies to a projection with a view (a read model in the event store), and to
+   * an instance that reads by slices and adds an entity type. Other instances may add a feed, and
+   * then read it from their current offset.
+   *
+   * @param begunIn the projection's stored state at the time when the instance last started or
+   *     restarted. It shows which sources and which offset the instance had before it began to read
+   *     the feed
    * @return a stage that fails with an {@link IllegalStateException} if the check does not pass
    */
   public CompletionStage<Done> admit(
@@ -116,10 +127,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns a stage that fails with the reason why the instance must not start. For a view (a read
-   * model in the event store), the rejection is stored first, so that reads of the view fail
-   * instead of returning partial results. The rejection is not stored if the instance has already
-   * read another source. The existing rows then merely stop being updated, and may still be read.
+   * Returns a stage that fails with the reason why the instance must not begin to read the feed. If
+   * the projection has a view (a read model in the event store) and the instance has no source yet,
+   * the rejection is stored first. Reads of the view then fail instead of returning partial
+   * results. If the instance already has a source, nothing is stored: its rows merely stop being
+   * updated, and may still be read.
    */
   private CompletionStage<Done> reject(
       ProjectionState state, String key, Feed feed, String objection) {
@@ -133,11 +145,12 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns the <em>start offset</em> of a tag or entity type that the store has recorded as a
-   * source, and stores that offset first if no instance has done so. Reading does not begin at this
-   * offset. Instead, the build ignores the entities that were removed at or before it (see {@link
-   * SourceStarts}). A build from scratch uses the store's current last offset, and any other build
-   * uses 0.
+   * Returns the offset up to which the build ignores removed entities in a tag or entity type.
+   * {@link SourceStarts} calls this the <em>start offset</em> of the source, although reading does
+   * not begin there. The store must already have recorded the tag or entity type as a source.
+   *
+   * <p>If no instance has stored the start offset yet, this method stores it. A build from scratch
+   * uses the store's current last offset, and any other build uses 0.
    *
    * @param end supplies the current last offset of the store. Every write up to that offset must be
    *     committed
@@ -166,12 +179,17 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * Makes one attempt to store the {@linkplain #fixStart start offset} of a source.
    *
    * <p>Two tags can have different start offsets, such as 100 for tag A and 200 for tag B. Suppose
-   * that an entity with events under both tags is removed at offset 150. The build still receives
-   * its events under A, because the store delays their sweep, but ignores its events under B. The
-   * build then has only a part of the entity's events, so this method records a gap.
+   * that an entity with events under both tags is removed at offset 150. The build ignores the
+   * entity under B, but not under A, so it receives only a part of the entity's events. This method
+   * therefore searches for such an entity, and records a gap if there is one. The gap counts as
+   * accepted if {@code beginning} accepts gaps, and as missed otherwise.
    *
-   * <p>The state is read after {@code end} was determined, so it contains every tag that can have a
-   * lower start offset than this source.
+   * <p>The search overlooks no tag with a lower start offset. A tag is recorded as a source before
+   * its start offset is determined, so such a tag was recorded before {@code end} was determined.
+   * This method reads the recorded sources later than that.
+   *
+   * @param end the store's last offset as the caller has just read it, or 0 if the build is not
+   *     from scratch
    */
   private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
     return read(/* mayBeStale= */ false)
@@ -275,11 +293,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if an instance has begun to read the position's feed. That is the case if an
-   * instance reads the feed now, or if the feed is a slice range that an instance no longer reads
-   * but still owns. An instance owns a range from the time when it registers the range as a source
-   * until another instance takes the range over (see {@link SliceHandover}). It need not have
-   * processed any event of the range.
+   * Returns true if an instance has begun to read the position's feed, even if it has not processed
+   * an event yet. That is the case if an instance reads the feed now, or if the feed is a slice
+   * range that an instance no longer reads but still <em>owns</em>. An instance owns a slice range
+   * from the time when the range is recorded as its source until another instance takes the range
+   * over (see {@link SliceHandover}).
    */
   private static boolean hasBegun(ProjectionState state, Position position) {
     return position.instance().isPresent()
@@ -333,9 +351,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Records an operator's consent that instances may start without the events that have been swept
-   * so far. In contrast to {@link #accept}, this method records no accepted gap yet. That happens
-   * only when an instance turns out to lack such events.
+   * Records an operator's <em>consent</em>: instances may begin without the events that have been
+   * swept so far. Unlike {@link #accept}, this method does not mark the build as having a gap. The
+   * consent becomes an accepted gap only if an instance turns out to need one of those events.
    */
   public CompletionStage<Done> consent() {
     return stored.write(new ChangeConsent(stored.name(), buildNumber, ChangeConsent.Step.GIVE));
@@ -348,8 +366,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * recorded as accepted.
    *
    * @param key the key of the instance
-   * @param start the offset after which the query started. It is used if the stored offset is not a
-   *     number, for example a timestamp
+   * @param start the offset after which the query began to read. It is used if the instance's
+   *     stored offset is not a number, for example a timestamp
    */
   public CompletionStage<Done> record(String key, long start) {
     Function<Position, OptionalLong> ifOwn =

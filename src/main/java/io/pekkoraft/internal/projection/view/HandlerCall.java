@@ -176,10 +176,11 @@ public final class HandlerCall {
   }
 
   /**
-   * Returns the value of a row that a query has found, including uncommitted changes. For an
-   * unchanged row, the value comes from the query, even if a lookup by key has loaded another
-   * revision of the row. At commit time, the store checks that the query's result is still current.
-   * That check would not detect that a value from another revision is out of date.
+   * Returns the value of a row that a query has found, including uncommitted changes.
+   *
+   * <p>For an unchanged row, the value must come from the query, even if a lookup by key has loaded
+   * another revision of the row. The reason is that the store checks at commit time whether the
+   * query's result is still current. That check covers only the revision that the query has found.
    */
   Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();

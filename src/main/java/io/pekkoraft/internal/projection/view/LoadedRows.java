@@ -37,7 +37,8 @@ import java.util.stream.IntStream;
 final class LoadedRows {
   /**
    * The limit on the bytes that a transaction loads. It is twice the size that a handler may change
-   * for one envelope, so that a handler can read all the rows that it changes.
+   * for one envelope, so that a handler can read all the rows that it changes, and other rows as
+   * well.
    */
   static final long MAX_BYTES = 2L * SizeLimit.VIEW_CHANGE.bytes();
 
@@ -46,7 +47,8 @@ final class LoadedRows {
    */
   private static final int MATCH_BYTES = 96;
 
-  // The maximum numbers of keys and of scans in one request. A response rarely has room for more.
+  // The maximum numbers of keys and of scans in one request. The store limits the size of a
+  // response, so it could rarely answer more of them at once.
   private static final int MAX_KEYS = 2048;
   private static final int MAX_SCANS = 512;
 

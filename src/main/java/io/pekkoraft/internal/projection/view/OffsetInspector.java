@@ -102,8 +102,9 @@ public final class OffsetInspector {
     if (backlog.isEmpty()) {
       return Optional.of(0L);
     }
-    // Ignore positions whose offset is not a number, because it is unknown whether their entries
-    // have been processed.
+    // Ignore entries with the timestamp 0, which means that their time is unknown. Also ignore
+    // positions whose offset is not a number, because it is unknown whether their entries have been
+    // processed.
     return backlog.waiting().stream()
         .filter(it -> it.timestamp() > 0 && it.position().offset().isPresent())
         .map(it -> ageOf(it.timestamp()))

@@ -28,10 +28,10 @@ import scala.collection.immutable.Map$;
  * ProjectionManagement}. In this class, "this store" is the library's event store, as opposed to
  * other sources that a projection may read.
  *
- * <p>A record of the move is stored atomically with the new offset, in the list in which the
- * projection records its skipped envelopes. If the projection has a view (a read model in the event
- * store), the status then reports the view as <em>incomplete</em>, because the view may have missed
- * or repeated events.
+ * <p>A record of the move is stored atomically with the new offset. The record is added to the
+ * projection's list of skipped envelopes. If the projection has a view (a read model in the event
+ * store), the projection's status then reports the view as <em>incomplete</em>, because the view
+ * may have missed or repeated events.
  *
  * @param state the state of the projection on which the move is based. The move fails if the offset
  *     has changed since this state was read
@@ -58,10 +58,10 @@ public record OffsetMove(
   }
 
   /**
-   * Checks that an operator may set the offset: the instance must read from this store and be
-   * paused, and for a view the move must be forced. The pause ensures that the instance does not
-   * commit during the move. A move through {@code ProjectionManagement} does not use this check,
-   * because Pekko stops the instance itself.
+   * Checks that an operator may set the offset. The instance's source must be this store. The
+   * instance must be paused, so that it does not commit during the move. If the projection has a
+   * view, the operator must also force the move. A move through {@code ProjectionManagement} does
+   * not use this check, because Pekko stops the instance itself.
    *
    * @param force true if the operator accepts that the view becomes incomplete
    * @throws IllegalStateException if the move is not allowed

@@ -116,13 +116,13 @@ public record RebuildSwitchover(
    * Switches to the rebuild if the rebuild catches up in time. Otherwise, this method thaws the
    * served build.
    *
-   * <p>The exception is a served build that is not known to read only from this store. It stays
-   * frozen until the rebuild ends. With a source such as Kafka, the two builds would be consumers
-   * in one consumer group, and each would receive only some of the records (see {@link
+   * <p>A served build that may read an external source, such as Kafka, is not thawed. Such a build
+   * is frozen for the whole rebuild, from its start. If both builds ran, they would be consumers in
+   * one consumer group, and each would receive only some of the records (see {@link
    * RebuildRules#canRunBesideRebuild}).
    *
-   * @param frozen a state that was read during the freeze. Until it is thawed, the served build
-   *     therefore contains only events that were already stored at that time
+   * @param frozen a state that was read during the freeze. While the freeze lasts, the served build
+   *     contains only events that were already stored when this state was read
    */
   private CompletionStage<Done> switchOrThaw(ProjectionState frozen) {
     return hasAllEvents(frozen, PAUSES_WHILE_FROZEN)

@@ -22,11 +22,11 @@ import java.util.Set;
  * result.
  *
  * <p>If each row that a handler reads needed its own request, a projection could process only one
- * event per round trip. So a call that <em>misses</em> a row or a range, because it is not loaded
- * yet, is discarded. The later steps are then run as <em>trials</em>, only to find out which rows
- * they miss. All missing rows are loaded together, and the calls are repeated. For 500 events that
- * each update one row, this takes one read and one commit. Calvin calls this technique a
- * reconnaissance query (Thomson et al., 2012, §3.2.1).
+ * event per round trip. So a call is discarded if it <em>misses</em> a row or a range, that is, if
+ * it reads one that is not loaded yet. The later steps are then run as <em>trials</em>, only to
+ * find out which rows they miss. All missing rows are loaded together, and the calls are repeated.
+ * For 500 events that each update one row, this takes one read and one commit. Calvin calls this
+ * technique a reconnaissance query (Thomson et al., 2012, §3.2.1).
  *
  * <p>With this technique alone, a handler that makes 2,000 successive lookups would be called 2,000
  * times, because each call is aborted at the first lookup that misses. So after a few discarded
@@ -169,7 +169,8 @@ final class RowBuffer {
 
   /**
    * Returns the failure of the first step, or empty if that step has not failed. After such a
-   * failure, the transaction contains only the reads of that step.
+   * failure, the transaction contains only the reads of that step. The event store still validates
+   * these reads, so that a step that has failed on outdated rows is retried.
    */
   Optional<Throwable> failure() {
     return failure;

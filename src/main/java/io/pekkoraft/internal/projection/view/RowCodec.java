@@ -174,8 +174,8 @@ final class RowCodec<R> {
 
   /**
    * Rejects a row that is different after serialization and deserialization. For example, Scala's
-   * {@code Map[Long, Int]} can be deserialized with {@code String} keys, so the handler would not
-   * find its counter when it processes the next event.
+   * {@code Map[Long, Int]} can be deserialized with {@code String} keys. A handler that later looks
+   * up a {@code Long} key in that map would not find the value that it has stored.
    */
   private void requireUnchanged(String key, R row, Object readBack) {
     var difference = serializer.differenceOfRow(row, readBack);
@@ -190,8 +190,9 @@ final class RowCodec<R> {
   /**
    * Computes the index keys of a stored row, for filling a new index. The keys are computed from
    * the deserialized row. {@link #encode} does the same, so that both methods produce the same keys
-   * even if the serializer rounds a value. For each index whose keys cannot be computed, the result
-   * contains the index's {@linkplain RowKeys#failureKeyOf failure key}.
+   * even if the serializer rounds a value. If the keys for an index cannot be computed, the result
+   * instead contains a special {@linkplain RowKeys#failureKeyOf failure key}, which marks that
+   * index as failed.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

@@ -37,9 +37,9 @@ final class RowSource {
    * Creates the row source for one attempt of a transaction.
    *
    * @param run the current run of the projection instance, which lasts until the instance restarts
-   * @param lastCommit one of the offsets that the run stored with its latest transaction. A replica
-   *     that contains this offset has applied that transaction. If the value is empty, all reads
-   *     are linearizable
+   * @param lastCommit an offset that the run stored with its latest transaction. If the transaction
+   *     stored several, any of them will do: a replica that contains the offset has applied the
+   *     transaction. If the value is empty, all reads are linearizable
    */
   RowSource(InstanceRun run, Optional<StoredOffset> lastCommit) {
     this.run = run;

@@ -77,8 +77,8 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * Reads rows by key from the build that the view currently serves to readers. If the rows do not
-   * all fit in one page, the result covers only the first keys.
+   * Reads rows by key from the build that the view currently serves to readers. The size of a reply
+   * is limited, so the result may cover only the first keys.
    *
    * <p>The stage fails with an {@link IllegalStateException} if the view is incomplete because one
    * of its projection instances was rejected, that is, not allowed to start because it would have

@@ -107,8 +107,8 @@ public final class TableCall<R> {
     var codec = codecOf(query);
     for (var match : find(query, Detail.VALUES, ALL).orElse(List.of())) {
       if (call.mayPut(match.key())) {
-        // Look up the current value, because the call of the function for an earlier row may have
-        // changed or deleted this row.
+        // Look up the current value, because applying `change` to an earlier row may have changed
+        // or deleted this row.
         call.valueOf(match)
             .ifPresent(
                 it -> call.put(codec, match.key(), change.apply(codec.decode(match.key(), it))));

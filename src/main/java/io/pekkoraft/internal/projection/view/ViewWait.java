@@ -172,10 +172,11 @@ final class ViewWait {
   }
 
   /**
-   * Continues a wait after the leader has reported no obstacle, but could not confirm that the view
-   * includes the goal. The wait fails if the goal can never be reached. If the store has only one
-   * event group, this method calls {@link #finish} directly. Otherwise, it first searches the
-   * groups for unprocessed events, which the leader cannot do, and waits again if it finds any.
+   * Continues a wait after the leader has replied with the projection's state instead of an
+   * obstacle. Such a reply means that further checks must show whether the view includes the goal.
+   * The wait fails if the goal can never be reached. If the store has only one event group, this
+   * method calls {@link #finish} directly. Otherwise, it first searches the groups for unprocessed
+   * events, which the leader cannot do, and waits again if it finds any.
    *
    * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
    *     or an earlier event of the same entity
@@ -225,12 +226,20 @@ final class ViewWait {
    * skipped (passed without processing it), or swept (physically removed) before the projection
    * read it.
    *
-   * <p>The store keeps a list of the skipped events, up to a size limit. If the list has
-   * overflowed, or if an offset of the projection was set manually or to an initial value, it is
-   * unknown which events are missing, and every wait fails. A skip that is on the list fails only a
-   * wait for that event or for a later event of the same entity. A wait for {@link
-   * WaitGoal.Current} ignores the list, because a single skip would otherwise make all later waits
-   * of that kind fail.
+   * <p>The store keeps a list of the skipped events. A skip that is on the list fails only a wait
+   * for that event or for a later event of the same entity. A wait for {@link WaitGoal.Current}
+   * ignores the listed skips, because a single skip would otherwise make all later waits of that
+   * kind fail.
+   *
+   * <p>Every wait fails if the list may be incomplete, because it is then unknown which events the
+   * view lacks. This happens in three cases:
+   *
+   * <ul>
+   *   <li>The list has reached its size limit, and further skips were left out.
+   *   <li>An offset of the projection was set manually.
+   *   <li>The application made the projection start at a given offset instead of at the beginning
+   *       of its source.
+   * </ul>
    *
    * @param hasSkipped true if the list may contain the awaited event, or an earlier event of the
    *     same entity

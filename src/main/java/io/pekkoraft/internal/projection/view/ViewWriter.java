@@ -54,8 +54,9 @@ import scala.concurrent.ExecutionContextExecutor;
  * instance's writer runs its steps again on the new value.
  *
  * <p>The handler reads from rows that the transaction has loaded into memory. A call of the handler
- * that reads any other row is normally discarded. The writer then loads the missing rows of many
- * steps together, and calls the handler again (see {@link RowBuffer}).
+ * that reads any other row is discarded. The writer then loads the missing rows of many steps
+ * together, and calls the handler again (see {@link RowBuffer}). After a few discarded calls for
+ * one step, the next call instead blocks until its rows are loaded.
  *
  * <p>The writer also performs the <em>backfill</em>, which adds the existing rows to a newly
  * declared index.
@@ -99,9 +100,9 @@ public final class ViewWriter {
    * offset has applied that transaction, and may serve the reads of the next transaction without a
    * quorum (see {@link RowSource}).
    *
-   * <p>The value is empty while reads must be linearizable. That is the case before the first
-   * commit of the run, and from the retry of a transaction until a later transaction commits on its
-   * first attempt.
+   * <p>The value is empty while reads must be linearizable. That is the case at the start of the
+   * run, and after any retry of a transaction. The value is set whenever a transaction commits on
+   * its first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
@@ -372,9 +373,14 @@ public final class ViewWriter {
   }
 
   /**
-   * Records which indexes answer queries according to a newly read state of the view. If the
-   * function of such an index throws, the processing of the envelope fails. If the function of any
-   * other index throws, only that index fails. See {@link IndexFailures}.
+   * Records which indexes are in use (answer queries), given a newly read state of the view. An
+   * index is not in use if the backfill is still filling it, or if it is marked as failed.
+   *
+   * <p>This decides what happens when the application's function for an index throws. An index in
+   * use must contain every row, so the processing of the envelope fails. No reader relies on an
+   * index that is not in use, so the processing continues, and the index is marked as failed. A
+   * failed index answers no queries until a new release of the application corrects it. See {@link
+   * IndexFailures}.
    */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());
@@ -393,9 +399,9 @@ public final class ViewWriter {
    * Returns true if {@link #backfillSome} has work to do for the indexes that this run declares.
    *
    * <p>During a rolling deployment, a run on another node may have stored a different set of
-   * indexes in {@code view}. This run then needs a backfill only if one of its own indexes is
-   * incomplete. Otherwise it leaves the stored set alone, because its backfill would replace that
-   * set and thus remove the other run's indexes.
+   * indexes in {@code view}. A backfill by this run would replace that set, and thus remove the
+   * indexes that only the other run declares. In that case, the result is therefore true only if
+   * one of this run's own indexes is incomplete.
    */
   public boolean needsBackfill(ViewState view) {
     return !view.indexes().complete().containsAll(codec.indexIds)
@@ -409,8 +415,9 @@ public final class ViewWriter {
    * writer's transactions.
    *
    * <p>If a backfill is needed, but another run has stored a different set of indexes in the view's
-   * state, this method computes no entries. It only stores this run's set again, and returns false.
-   * The backfill of that set starts when the projection instance next polls the view's state.
+   * state, this method computes no entries. It only replaces the stored set with this run's set,
+   * and returns false. The backfill of this run's set starts when the projection instance next
+   * polls the view's state.
    *
    * @return a stage with true if the caller should call this method again at once, or false if the
    *     backfill has finished or another run has changed the state of the indexes

@@ -25,7 +25,8 @@ import java.util.zip.GZIPInputStream;
  * recovery. The archive is stored in a directory or in S3, and consists mainly of base backups
  * (full backups) and segments (the writes of a few seconds each). Each segment is stored together
  * with a catalog, which is the table of contents of the whole archive at that time. These objects
- * are grouped into archive generations, each of which is written by a single node:
+ * are grouped into archive generations, each of which is written by a single node. In the following
+ * names, G is the number of the generation, and N is the number of the object:
  *
  * <pre>
  *   claims/G                    the marker of {@link ArchiveGeneration} G, which contains its random ID

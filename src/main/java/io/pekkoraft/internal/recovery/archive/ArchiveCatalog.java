@@ -31,9 +31,9 @@ import java.util.Optional;
  *     written
  * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck},
  *     which verifies that the archive belongs to this cluster; see {@link SegmentId}
- * @param end the number of this catalog's segment, the end of the last range in {@code times}, and
- *     the offset (the position in the order of all writes to the event store) up to which writes
- *     are archived
+ * @param end the end of the archive. It consists of three values: the number of this catalog's
+ *     segment, the offset (the position in the order of all writes to the event store) up to which
+ *     writes are archived, and the time at which the last range in {@code times} ends
  * @param positions for each event group (a Raft group of the event store), the last batch of writes
  *     that is completely archived
  * @param bytes the total compressed size of all segments so far, including the segments that have
@@ -81,9 +81,9 @@ record ArchiveCatalog(
   }
 
   /**
-   * Computes a cluster ID from the IDs of the event groups. Group IDs identify a cluster because
-   * they are random, and change whenever a group is restored from a backup or recovered after the
-   * loss of its quorum.
+   * Computes a cluster ID from the IDs of the event groups. Group IDs are random, so different
+   * clusters have different IDs. A group gets a new ID when it is restored from a backup or
+   * recovered after the loss of its quorum, so the cluster then counts as a different cluster.
    */
   static long clusterIdOf(List<BatchPosition> positions) {
     return positions.stream().mapToLong(BatchPosition::group).sum();

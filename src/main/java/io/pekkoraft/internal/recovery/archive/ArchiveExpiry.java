@@ -88,9 +88,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
   }
 
   /**
-   * Returns the oldest base backup that must be kept, which is the newest backup that has been
-   * restorable for the whole retention period and has not failed its restore drill. Returns empty
-   * if there is no such backup, or if nothing older is left to expire.
+   * Returns the base backup before which all data can expire. This is the newest backup that has
+   * been restorable for the whole retention period and has not failed its restore drill. Returns
+   * empty if there is no such backup, or if nothing older is left to expire.
    */
   private Optional<BaseBackup> oldestNeeded(ArchiveCatalog catalog) {
     return catalog.chains().stream()

@@ -9,13 +9,14 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  *
  * <p>An object store has no locks. A node therefore starts generation 8, for example, by creating
  * the marker object {@code claims/8}, which only one node can do. The node then searches for the
- * newest segment (uploaded object with writes). The archiver of generation 7 checks for that marker
- * after each upload. If the marker is absent, the next archiver is certain to find the upload. If
- * the marker exists, the old archiver stops and does not report the upload as restorable.
+ * newest segment (uploaded object with writes). The archiver of generation 7 checks for {@code
+ * claims/8} after each upload. If the marker is absent, that search has not begun yet, and is
+ * certain to find the upload. If the marker exists, the old archiver stops and does not report the
+ * upload as restorable.
  *
  * <p>An archiver also starts a new generation once a day, which limits the number of objects in a
- * folder. It usually starts one before a base backup (a full backup) too, because {@link
- * ArchiveExpiry} deletes only whole generations.
+ * folder. It usually starts one before a base backup (a full backup) too. {@link ArchiveExpiry}
+ * deletes only whole generations, and can then delete the older data without deleting that backup.
  *
  * @param number the number of the generation. The generations at an archive location are numbered
  *     consecutively from 1

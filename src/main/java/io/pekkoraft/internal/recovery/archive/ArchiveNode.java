@@ -137,8 +137,8 @@ public final class ArchiveNode {
    * An actor system setup for a node in a simulation test. It supplies the object store, a small
    * segment size, and replacements for the two records that a real node keeps on its disk. One is
    * the node's {@link LastSeenSegment}. The other is its {@link DurableWriteGate.Mark}, which
-   * records whether the node must reject writes because another cluster may take over from the
-   * archive.
+   * records whether the node must reject writes because a standby (a copy of the data that follows
+   * the archive) may replace this cluster.
    */
   static final class Simulated extends Setup {
     private final ObjectStore store;
@@ -373,8 +373,7 @@ public final class ArchiveNode {
     }
   }
 
-  // The following methods stop the cluster without losing writes (ctl close, or a shutdown), and
-  // write the note that ctl erase leaves in the archive.
+  // The following methods serve ctl close and ctl erase.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;

@@ -7,10 +7,11 @@ import java.util.Optional;
 
 /**
  * One node's view of the archive (the continuous backup). Every node runs an {@link Archiver},
- * which exchanges these reports in each of its periodic rounds. Only one node, called <em>the
- * archiver</em>, uploads segments (objects with the newest writes). That node needs the reports for
- * the {@link OwnershipCheck}, which verifies that the archive belongs to this cluster. The other
- * nodes learn from the reports which segment is the newest, so that they can read it.
+ * which exchanges these reports in each of its periodic rounds. However, only one node uploads
+ * segments (objects with the newest writes), and <em>the archiver</em> means that node. The
+ * archiver needs the reports for the {@link OwnershipCheck}, which verifies that the archive
+ * belongs to this cluster. The other nodes learn from the reports which segment is the newest. They
+ * read that segment and record that they have seen it, as evidence for later ownership checks.
  *
  * @param location the archive location that the reporting node is configured to use
  * @param lastSeen the newest segment that the node has read at that location

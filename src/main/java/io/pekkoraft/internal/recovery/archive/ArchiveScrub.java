@@ -13,17 +13,18 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Periodically reads the whole archive (the continuous backup), so that bit rot is found before a
- * restore needs the affected object. The other periodic checks are not enough: the {@link
- * MissingObjectCheck} reads a segment only if its size is suspicious, and a restore drill (a test
- * restore) does not read the older base backups (full backups).
+ * restore needs the affected data. The archive consists of <em>base backups</em>, which are full
+ * backups, and numbered <em>segments</em>, each a stored object that holds a few seconds of writes.
+ * The other periodic checks are not enough: the {@link MissingObjectCheck} reads a segment only if
+ * its size is suspicious, and a restore drill (a test restore) does not read the older base
+ * backups.
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
- * oldest. It reads each backup, and the segments (the subsequent writes) up to the next backup, in
- * the same way as a restore. With the default settings, a pass covers 2 to 8 base backups and up to
- * 240,000 segments. The scrub therefore works in small portions, between which the other {@link
- * BackgroundTasks} run. It records its {@link Progress} in the {@link ArchiveCatalog}, so that
- * another node can continue the pass when it becomes the archiver (the node that writes the
- * archive).
+ * oldest. It reads each backup, and the segments up to the next backup, in the same way as a
+ * restore. With the default settings, a pass covers 2 to 8 base backups and up to 240,000 segments.
+ * The scrub therefore works in small portions, between which the other {@link BackgroundTasks} run.
+ * It records its {@link Progress} in the {@link ArchiveCatalog}, so that another node can continue
+ * the pass when it becomes the archiver (the node that writes the archive).
  *
  * <p>If a base backup is damaged, a restore can start from an older backup, but nothing can replace
  * the segments after the newest base backup. A <em>short pass</em> therefore reads only those
@@ -46,8 +47,10 @@ final class ArchiveScrub {
    * @param beganMillis the time at which the pass started
    * @param fullMillis the time at which the most recent full pass started. It equals {@code
    *     beganMillis} if this pass is a full pass
-   * @param upTo a segment number. The pass has not finished the base backups whose {@link
-   *     BaseBackup#startSegment} is at most this number. The value is 0 when the pass has finished
+   * @param upTo a segment number that falls as the pass proceeds, and is 0 when the pass has
+   *     finished. The pass continues with the newest base backup whose {@link
+   *     BaseBackup#startSegment} (the first segment to read after that backup) is at most this
+   *     number
    * @param resumeToken the point at which to continue reading the segments after the base backup
    *     whose start segment equals {@code upTo}, or empty if the pass has not started on those
    *     segments

@@ -45,9 +45,11 @@ public record ArchiveSettings(
   }
 
   /**
-   * Returns the minimum time between two base backups that are triggered by the volume of writes.
-   * Without this limit, a small store with many overwrites would get thousands of base backups, all
-   * of which are listed in the {@link ArchiveCatalog} that is part of every upload.
+   * Returns the age that a base backup must reach before it counts as outdated. A base backup can
+   * become outdated before {@link #baseInterval} has passed, for example if much data has been
+   * written since. Without this minimum, a small store with many overwrites would get thousands of
+   * base backups, all of which are listed in the {@link ArchiveCatalog} that is part of every
+   * upload.
    */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));

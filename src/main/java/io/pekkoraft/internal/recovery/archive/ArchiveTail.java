@@ -37,7 +37,7 @@ public final class ArchiveTail implements RestoreSource {
    * The maximum number of quick checks between two full searches of the archive. A quick check
    * looks by name for the next segment and for the next {@link ArchiveGeneration}, whereas a full
    * search is a {@link NewestSegment#search}. Only a full search finds the segments that follow a
-   * lost segment, or detects that the location has been emptied.
+   * lost segment, or detects that the archive's objects have all been deleted.
    */
   private static final int LOOKS_PER_SEARCH = 30;
 
@@ -249,8 +249,8 @@ public final class ArchiveTail implements RestoreSource {
   /**
    * Returns the {@link #newest} state, but throws unless that state includes everything that the
    * cluster acknowledged before {@code ctl close} closed it for writes. Unlike {@link #newest},
-   * this method does not fall back to an older snapshot of a state machine if the snapshot that
-   * {@code stop} names is damaged.
+   * this method does not fall back to an older snapshot of a state machine if the snapshot named in
+   * the parameter {@code stop} is damaged.
    *
    * @param stop the last segment with acknowledged writes, and the last state machine snapshots, as
    *     the cluster declared them when it was closed

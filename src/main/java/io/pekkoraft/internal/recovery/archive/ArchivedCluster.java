@@ -31,8 +31,8 @@ interface ArchivedCluster {
 
   /**
    * Requests a report from each of the other nodes that can become the archiver. An {@link
-   * ArchiveReport} says which archive location a node uses, and how far the node has seen the
-   * archive written. The result omits the nodes that do not respond.
+   * ArchiveReport} names the archive location that a node uses, and the newest upload that the node
+   * has seen there. The result omits the nodes that do not respond.
    *
    * @param isUrgent if true, the request also asks the archiver to start its next upload round
    *     immediately
@@ -87,8 +87,8 @@ interface ArchivedCluster {
   record Ends(List<Fence> fences, List<Survey> surveys) {
     /**
      * Returns the position of each group's last batch. The batch's number and hash come from the
-     * group's fence. A position also contains the Raft group ID (not the group number), which only
-     * the survey provides.
+     * group's fence. A position also contains the group's {@code GroupId}, which distinguishes the
+     * group from other Raft groups with the same name. Only the survey provides that id.
      */
     List<BatchPosition> positions() {
       return IntStream.range(0, fences.size())

@@ -26,8 +26,8 @@ import java.util.stream.LongStream;
  *
  * <p>The {@link ArchiveCatalog} does not list the sets, because about two thousand are stored per
  * week. Instead, the sets are numbered within the folder of their {@link ArchiveGeneration}. A
- * generation is a period in which a single node writes the archive, and its objects expire
- * together. For a group that has not changed, a set refers to an earlier set of the same
+ * generation is a period in which a single node writes the archive. All objects of a generation
+ * expire together. For a group that has not changed, a set refers to an earlier set of the same
  * generation, so a snapshot never expires before the sets that need it.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.

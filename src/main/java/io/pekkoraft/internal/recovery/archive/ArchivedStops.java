@@ -28,14 +28,17 @@ import java.util.stream.LongStream;
  *   stops/N.overridden a closed node has reopened because of archive.final-segment = off
  *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
  *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
- *   stops/ID.shared    a second command relies on promotion ID, so the first must not revoke it
- *   stops/ID.revoked   promotion ID was abandoned
+ *   stops/ID.shared    two `backup promote` commands rely on the promotion with this ID
+ *   stops/ID.revoked   the promotion with this ID was abandoned
  * </pre>
  *
- * <p>The ".shared" object is needed because two commands may promote the same standby at the same
- * time. The first command revokes its promotion if it fails, but the second may have succeeded with
- * that promotion. The setting {@code archive.final-segment = off} makes a node ignore stops and
- * promotions. An operator uses it to reopen a closed node whose archive is lost.
+ * <p>Two {@code backup promote} commands may promote the same standby at the same time. The second
+ * command then reuses the first command's promotion, and creates the ".shared" object. A command
+ * that fails normally revokes its promotion. It must not do so if that object exists, because the
+ * second command may have succeeded.
+ *
+ * <p>The setting {@code archive.final-segment = off} makes a node ignore stops and promotions. An
+ * operator uses it to reopen a closed node whose archive is lost.
  *
  * <p>An operator may open a closed cluster at the same moment as its standby is promoted, and the
  * two operations must not both succeed. Some S3-compatible servers ignore {@code If-None-Match}, so
@@ -65,8 +68,9 @@ public record ArchivedStops(Archive archive) {
    * writes, as seen by one standby.
    *
    * @param promotion the ID of the promotion
-   * @param isOwn true if the promotion is this standby's own. False if another standby has been
-   *     promoted or may have been promoted
+   * @param isOwn true if the promotion is this standby's own. False if the promotion belongs to
+   *     another standby. Also false if {@code stops/candidate} does not contain the promotion's ID,
+   *     because a competing standby may then have won the race
    */
   public record Claim(String promotion, boolean isOwn) {}
 
@@ -132,11 +136,11 @@ public record ArchivedStops(Archive archive) {
     createPromotion(id);
     var claim = claimOf(standby).filter(Claim::isOwn);
     var hasWon = isStillTheEnd(end);
-    // Revoke the failed promotion unless a second command relies on it. Two commands can promote
-    // the same standby concurrently. The second command then finds the first command's promotion,
-    // creates the ".shared" object, and only afterwards checks the final segment. This code has
-    // found the final segment invalid before it looks for the ".shared" object. So if that object
-    // is missing here, the second command's check comes later and will fail too.
+    // Revoke the failed promotion, unless a second command for the same standby relies on it. Such
+    // a command first creates the ".shared" object and then checks the final segment. This code
+    // uses the opposite order: it has found the final segment invalid, and now looks for the
+    // ".shared" object. If that object is missing, a second command has yet to check the final
+    // segment, and will find it invalid too.
     if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }

@@ -79,8 +79,9 @@ final class Archiver implements BackgroundJob {
   private static final Duration OVERRIDE_DURATION = Duration.ofSeconds(20);
 
   /**
-   * How long a node that is not the archiver shows a warning about reported damage. A time limit is
-   * needed because the archiver does not notify the other nodes if it finds the object intact.
+   * How long a node that is not the archiver shows a warning after an operator's command has
+   * reported a corrupt or missing object in the archive. A time limit is needed because the
+   * archiver checks the object, but does not notify the other nodes if the object is intact.
    */
   private static final Duration DAMAGE_WARNING_DURATION = Duration.ofHours(1);
 
@@ -146,7 +147,7 @@ final class Archiver implements BackgroundJob {
 
   /**
    * True once a round has tried to load the catalog of the last segment that this node confirmed
-   * before it started.
+   * before its latest restart.
    */
   private boolean hasLoadedLastSeen;
 
@@ -176,7 +177,7 @@ final class Archiver implements BackgroundJob {
    */
   private volatile @Nullable LastSeenSegment lastSeen;
 
-  /** The status that is published to other threads. Only the job's own steps replace it. */
+  /** The status that is published to other threads. Only {@link #step} replaces it. */
   private volatile ArchiverStatus status;
 
   /**
@@ -273,8 +274,8 @@ final class Archiver implements BackgroundJob {
    *
    * @param readLastSeen a function that reads this node's record of its last confirmed segment from
    *     disk. It may throw
-   * @param mailbox an executor that runs a request between two steps of this job, and then triggers
-   *     a step
+   * @param mailbox an executor that runs a request between two calls of {@link #step}, and then
+   *     triggers another call
    * @param onNewGeneration a callback that runs when this node has confirmed the first segment of
    *     an archive generation that it is writing
    */
@@ -302,8 +303,9 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Runs the next step of the current round, or starts a round if one is due. An exception aborts
-   * the round and is recorded as the reason why the archive is not advancing. The next round tries
+   * Continues the current round until it has to wait for a response, or starts a round if one is
+   * due. One call can cover several of the five steps in the class comment. An exception aborts the
+   * round and is recorded as the reason why the archive is not advancing. The next round tries
    * again.
    */
   @Override
@@ -347,8 +349,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Loads the catalog of the last segment that this node confirmed before it started. This lets a
-   * restarted node show the restorable time range before the archive advances again.
+   * Loads the catalog of the last segment that this node confirmed before its latest restart. This
+   * lets a restarted node show the restorable time range before the archive advances again.
    */
   private void loadLastSeenOnce() {
     if (!hasLoadedLastSeen) {
@@ -562,7 +564,7 @@ final class Archiver implements BackgroundJob {
    * Confirms a segment. This is step 5 of a round, which the other nodes also perform. The
    * segment's ID is recorded on disk before the segment's batches are deleted from the backlog.
    * With the opposite order, a node could crash between the two steps and have no record of the
-   * segment. If the archive were then lost, the node could take the empty location for a new
+   * segment. If the archive were then lost, the node could mistake the empty location for a new
    * archive, and would not report the loss.
    */
   private void confirm(ArchiveCatalog catalog) {
@@ -655,8 +657,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Ends this node's archive generation {@code after}, and runs a round in a new generation. The
-   * returned future behaves like the result of {@link #catchUp}.
+   * Ends the archive generation that this node is writing, and runs a round in a new generation.
+   * The returned future behaves like the result of {@link #catchUp}.
+   *
+   * @param after the generation to end
    */
   CompletableFuture<ArchiveCatalog> beginGeneration(ArchiveGeneration after) {
     return request(

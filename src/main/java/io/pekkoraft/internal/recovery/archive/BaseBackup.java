@@ -13,7 +13,14 @@ import java.util.Optional;
  *
  * <p>For example, a backup starts after segment 41 and contains writes up to offset 7000. Its
  * upload finishes after segment 160, so segment 161 is the first segment whose catalog lists the
- * backup. Then {@code startSegment} is 42, and {@code first} is the end of segment 161.
+ * backup. If that segment ends at offset 7000 or later, its end becomes {@code first}. {@code
+ * startSegment} is 42.
+ *
+ * <p>A restore to a given time cannot use this backup for a time before {@code first}, even though
+ * an earlier segment may already have reached offset 7000. The reason is that {@code first} is set
+ * only while a new segment is written, and this entry did not exist when the earlier segments were
+ * written. A restore to a given offset does not have this limit, and can use the backup for offsets
+ * from 7000 on.
  *
  * @param generation the {@link ArchiveGeneration} (a period in which one node writes the archive)
  *     in whose folder the backup is stored

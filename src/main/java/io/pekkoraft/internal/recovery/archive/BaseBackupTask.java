@@ -44,8 +44,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   private static final int YOUNG_GENERATION = 24;
 
   /**
-   * The number of segments that an archive generation may always contain, even if {@code
-   * archive.interval} is so long that a day has fewer segments.
+   * The lower bound for the size limit of an archive generation, in segments. The limit is normally
+   * one day's worth of segments (see {@link #isTooLong}), which would be very few with a long
+   * {@code archive.interval}.
    */
   private static final int MIN_GENERATION_SEGMENTS = 100;
 
@@ -154,10 +155,10 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   }
 
   /**
-   * Returns true if a new base backup is due. No backup is due if the newest usable base backup is
-   * newer than the last gap, the last damaged object and the last request for a backup, and if the
-   * rules for size and age in the class comment do not call for a new backup. Damage to any object
-   * counts, because a storage location that has lost one object may have lost more.
+   * Returns true if a new base backup is due. That is the case if no usable base backup is newer
+   * than the last gap, the last damaged object and the last request for a backup. Otherwise the
+   * rules for size and age in the class comment decide. Damage to any object counts, because a
+   * storage location that has lost one object may have lost more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =

@@ -86,9 +86,9 @@ interface ClosingNodes {
 
   /**
    * Tells each node that a {@link StopAttempt} has ended, or that an operator has reopened the
-   * cluster. Each node immediately reads from the archive whether it must stay closed (see {@link
-   * DurableWriteGate#check}), and opens or closes for writes accordingly. Returns the resulting
-   * reports, as {@link #survey} does.
+   * cluster. The archive records whether the nodes must stay closed (see {@link
+   * DurableWriteGate#check}). Each node immediately reads that record, and opens or closes for
+   * writes accordingly. Returns the resulting reports, as {@link #survey} does.
    */
   CompletableFuture<List<Report>> announceEnd();
 

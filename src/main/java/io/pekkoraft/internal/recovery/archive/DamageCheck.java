@@ -13,15 +13,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Verifies base backups (full backups) and segments (the subsequent writes) in the archive (the
- * continuous backup) on behalf of the {@link BackgroundTasks}, and records in the {@link
- * ArchiveCatalog} if an object is missing or corrupt. A point in time whose restore needs that
+ * continuous backup) on behalf of the {@link BackgroundTasks}. If an object is missing or corrupt,
+ * this class records that in the {@link ArchiveCatalog}. A point in time whose restore needs that
  * object is then no longer reported as restorable. In addition, the status shows a warning, and the
  * {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
  *
  * <p>A single failed read is not proof of damage, because all objects appear to be missing while
- * the archive's file system is not mounted. Damage is therefore recorded only if a read fails, the
- * marker object of the current {@link ArchiveGeneration} still exists, and a second read also
- * fails.
+ * the archive's file system is not mounted. After a failed read, this class therefore looks for an
+ * object that must exist: the <em>marker</em> that this node created when it began to write the
+ * current {@link ArchiveGeneration}. Damage is recorded only if the marker is found and a second
+ * read also fails.
  *
  * <p>The check methods block while they read the archive. A boolean result is true if the object is
  * intact.
@@ -162,9 +163,10 @@ final class DamageCheck {
   }
 
   /**
-   * Returns the end position of the segment before {@code segment}. If that earlier segment is also
-   * lost, the result has its segment number, but 0 as the offset and the time. These two values are
-   * not needed, because no restore can reach the end of a lost segment.
+   * Returns the position in the archive at which the segment before {@code segment} ends. If that
+   * earlier segment is also missing or corrupt, only its number is known, and the other fields of
+   * the position are 0. They are not needed, because no restore can reach the end of such a
+   * segment.
    */
   private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)

@@ -30,32 +30,38 @@ import org.slf4j.LoggerFactory;
  * <em>promotion</em> turns the standby into a new cluster. Before a planned promotion, {@code ctl
  * close} performs a <em>stop</em>: it closes the nodes and declares a <em>final segment</em>. A
  * segment is one upload to the archive, and the segments up to the final one contain every
- * acknowledged write.
+ * acknowledged write. If the operator decides against the promotion, {@code ctl open} ends the stop
+ * by marking its final segment as invalid in the archive.
  *
- * <p>For example, suppose that {@code ctl close} declares segment 42 final, and the nodes then
- * restart while the archive is unreachable. If they accepted writes again, a promotion would still
- * find that declaration and would lose those writes. Each node therefore records its {@link State}
- * on its disk in a {@link Mark}. Only the {@link Event}s in the table {@link #TRANSITIONS} change
- * the state, and a restart is not such an event. An open node accepts writes even if the archive is
- * unreachable. Every 30 seconds, it checks in the background whether a standby has been promoted by
- * force, that is, without a final segment.
+ * <p>Suppose that {@code ctl close} declares segment 42 final, and the nodes then restart while the
+ * archive is unreachable. If they accepted writes again, a promotion would still find that
+ * declaration and would lose those writes. Each node therefore records its {@link State} on its
+ * disk in a {@link Mark}. Only the {@link Event}s in the table {@link #TRANSITIONS} change the
+ * state, and a restart is not such an event.
  *
- * <p>Two rules make this safe, regardless of the order in which other nodes and commands write to
- * the archive:
+ * <p>Two rules ensure that a planned promotion loses no acknowledged write, regardless of the order
+ * in which other nodes and commands write to the archive:
  *
  * <ol>
  *   <li>{@link #closeFor} returns only when the gate is closed and the mark is durable. A final
  *       segment is declared only after that call has returned on nodes that hold a majority of the
- *       peers of each Raft group of the event store and of {@code ClusterRaft}.
+ *       peers of each Raft group, so that the remaining nodes cannot form a quorum. This applies to
+ *       the groups of the event store, and to those in which {@code ClusterRaft} runs the
+ *       application's state machines.
  *   <li>A stop and a promotion each keep the node closed independently, until the archive contains
  *       an object that ends the stop or revokes the promotion. A missing object never opens the
- *       node, because every object is missing from an unmounted location. {@link
- *       ArchivedStops#hasEnded} and {@link ArchivedStops#promote} decide the race between {@code
- *       ctl open} and a promotion.
+ *       node, because all objects appear to be missing while the archive's volume is not mounted.
  * </ol>
  *
- * The only exception is the setting {@code archive.final-segment = off}, with which an operator
- * opens a node whose archive is lost.
+ * The only exception to the second rule is the setting {@code archive.final-segment = off}, with
+ * which an operator opens a node whose archive is lost.
+ *
+ * <p>If {@code ctl open} and a planned promotion run at the same time, at most one of them takes
+ * effect. Each first writes its own object to the archive, and then looks for the object of the
+ * other (see {@link ArchivedStops#hasEnded} and {@link ArchivedStops#promote}).
+ *
+ * <p>An open node accepts writes even if the archive is unreachable. Every 30 seconds, it checks in
+ * the background whether a standby has been promoted by force, that is, without a final segment.
  *
  * <p>This class is not thread-safe. It is owned by a background job of the {@link OrderlyStop}.
  */
@@ -97,7 +103,10 @@ public final class DurableWriteGate {
   }
 
   enum Event {
-    /** A {@link StopAttempt} has asked this node to close for writes. */
+    /**
+     * A {@link StopAttempt}, the job that runs {@code ctl close}, has asked this node to close for
+     * writes.
+     */
     CLOSE_REQUESTED,
     /**
      * The stop that closed this node has ended: its final segment is invalid, and no promotion can
@@ -314,10 +323,10 @@ public final class DurableWriteGate {
   /**
    * Updates the node's state if a promotion has appeared in the archive or has been revoked.
    *
-   * <p>An open node ignores a promotion in an archive that the node has never used. The promoted
-   * cluster, or another restored cluster, may be started with the former cluster's archive location
-   * by mistake. That cluster is not allowed to write to the archive, but the promotion recorded
-   * there must not close it.
+   * <p>An open node ignores a promotion in an archive that the node has never used. Suppose that a
+   * standby of cluster A is promoted and becomes cluster B, and that B is started with the archive
+   * location of A by mistake. B is not allowed to write to that archive, but the promotion recorded
+   * there must close only A. The same applies if B was restored from a backup.
    */
   private void followPromotion(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     var promotion =

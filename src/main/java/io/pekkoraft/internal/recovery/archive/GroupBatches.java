@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * to the same history.
  *
  * @param start the position before the first batch, which includes the running hash up to that
- *     point. For example, if this is batch 900, the list starts with batch 901
+ *     point. For example, if the position is that of batch 900, the list starts with batch 901
  */
 record GroupBatches(BatchPosition start, List<Mutations> batches) {
   Stream<WriteMarker> writeMarkers() {

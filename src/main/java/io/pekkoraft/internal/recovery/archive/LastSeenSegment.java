@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * record to answer two questions that the archive's contents cannot answer:
  *
  * <ul>
- *   <li>Is an empty directory a new archive, or a missing mount? If a node has seen segment 42
- *       there, the archive is not new.
+ *   <li>If the archive's directory is empty, is the archive new, or is a mount missing? If a node
+ *       has seen segment 42 there, the archive is not new.
  *   <li>Is this data directory the original, or a clone? If the node {@code shop-0} wrote the
  *       record and {@code staging-0} reads it, the directory is probably a clone.
  * </ul>

@@ -76,9 +76,8 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Returns true if the archive, as the given catalog describes it, contains all writes in {@link
-   * #applied} and can restore them. Each segment (an uploaded object with writes) starts with its
-   * own catalog, which is the archive's table of contents up to that segment.
+   * Returns true if the archive, as the given catalog (its table of contents) describes it,
+   * contains all writes in {@link #applied} and can restore them.
    *
    * <p>Batches that contain only the event store's own bookkeeping need not be archived. An upload
    * round can itself cause such a batch, so a wait for these batches might never end.

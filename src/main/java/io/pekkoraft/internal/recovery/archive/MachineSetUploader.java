@@ -12,14 +12,15 @@ import java.util.function.IntConsumer;
 
 /**
  * Uploads snapshot sets to the backup archive for the {@link MachineSnapshotTask}. A set contains
- * snapshots of the machine groups (the groups of {@code ClusterRaft}); see {@link
- * ArchivedMachines}. Each set is stored in its own numbered folder within an {@link
- * ArchiveGeneration}, and starts with a manifest that lists its files.
+ * snapshots of the machine groups, which are the Raft groups that run the application's own state
+ * machines (see {@link ArchivedMachines}). Each set is stored in its own numbered folder, and
+ * starts with a manifest that lists its files. The folders belong to an {@link ArchiveGeneration},
+ * a period in which a single node writes the archive.
  *
  * <p>The archive's contents do not reliably show which folder is unused: an upload that has timed
  * out may still arrive, and a missing mount looks like an empty directory. In both cases two sets
  * could end up in the same folder, and one set would corrupt the other. This class therefore counts
- * the sets itself, which is possible because only one node writes to an archive generation.
+ * the sets itself, which is possible because no other node writes to the generation.
  *
  * <p>A reader finds the sets by probing for their numbered manifests, so a long run of missing
  * numbers would hide the later sets. After a failed upload, this class therefore stores the

@@ -24,12 +24,12 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
- * A job that uploads snapshots of the machine groups (the groups of {@code ClusterRaft}) to the
- * backup archive, because the archive's frequent uploads contain only the writes of the event
- * store. The snapshots are uploaded in <em>sets</em>; see {@link ArchivedMachines}. The job does
- * its work only on the archiver, the node that currently writes the archive. It is separate from
- * the {@link BackgroundTasks}, so that it need not wait for their full backup, which may take
- * hours.
+ * A job that uploads snapshots of the machine groups to the backup archive. A machine group is a
+ * Raft group that runs a state machine of the application (see {@code ClusterRaft}). The archive
+ * continuously receives the writes of the event store, but not the commands of these groups. The
+ * snapshots of one upload form a <em>set</em>; see {@link ArchivedMachines}. The job does its work
+ * only on the archiver, the node that currently writes the archive. It is separate from the {@link
+ * BackgroundTasks}, so that it need not wait for their full backup, which may take hours.
  *
  * <p>The job uploads a set when a machine group has changed, at most once per {@code
  * archive.machine-interval}. It does not wait for that interval when a new {@link
@@ -42,17 +42,18 @@ import java.util.function.Predicate;
  *
  * <p>A set contains snapshots only of the groups that have changed since their last upload. For
  * every other group, it refers to the earlier set that contains the snapshot. Otherwise, a small
- * group that changes all the time would make the archiver upload the idle 300 MB state machine of
- * another group every 5 minutes.
+ * group that changes all the time would make the archiver upload the snapshots of large, idle
+ * groups again in every interval.
  *
  * <p>Many later sets may thus depend on one old snapshot file. The job therefore verifies the
  * snapshots of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads
  * a group's snapshot again if the file is corrupt or no longer exists.
  *
  * <p>A snapshot also records the remaining delay of each pending timer of the state machine. That
- * delay shrinks even in an idle group, which would cause an upload in every interval. A shorter
- * delay therefore counts as a change only in the runs that verify the snapshots. After a restore, a
- * timer waits for the recorded delay, so it fires late by the age of the snapshot.
+ * delay shrinks even in an idle group. If this always counted as a change, the group's snapshot
+ * would be uploaded in every interval. It therefore counts as a change only in the runs that verify
+ * the snapshots. After a restore, a timer waits for the recorded delay, so it fires late by the age
+ * of the snapshot.
  */
 final class MachineSnapshotTask implements BackgroundJob {
   private final ArchivedMachines archived;

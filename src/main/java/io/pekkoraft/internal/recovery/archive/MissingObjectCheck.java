@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
  * A background task that checks every 10 minutes whether the base backups (full backups) and
  * segments (the subsequent writes) that the {@link ArchiveCatalog} refers to still exist in the
  * backup archive. An object can disappear, for example because a lifecycle rule of the S3 bucket
- * deletes it. Without this check, the status would still report the times that depend on this
- * object as restorable.
+ * deletes it. A restore to a point in time that needs this object would then fail. Without this
+ * check, the archive's status would still report that point in time as restorable.
  *
  * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
  * weekly. This check therefore looks at names and sizes, and passes only suspicious segments to the
@@ -33,8 +33,8 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   static final Duration INTERVAL = Duration.ofMinutes(10);
 
   /**
-   * The minimum size of a valid segment object. A smaller object must be truncated, because the
-   * catalog at the start of each segment is already larger than this.
+   * A lower bound for the size of a valid segment. Each segment starts with its own {@link
+   * ArchiveCatalog}, which is already larger than this, so a smaller object has been truncated.
    */
   private static final int MIN_SEGMENT_BYTES = 128;
 

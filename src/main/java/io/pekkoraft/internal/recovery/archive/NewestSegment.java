@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * @param lastGeneration the number of the highest archive generation that has started; 0 if the
  *     archive's location (a directory or bucket) contains no archive
  * @param catalog the catalog of the newest segment that can be read completely. The node that
- *     uploaded the segment may not have confirmed it, that is, verified it and reported it as
- *     restorable
+ *     uploaded the segment may not have verified the upload or reported the segment as restorable
+ *     yet
  * @param damage the read error, if a newer segment exists but cannot be read
  */
 record NewestSegment(
@@ -71,10 +71,10 @@ record NewestSegment(
     // The generation after the last marker has a folder. Its marker may have been lost, so search
     // that folder too. But the folder may also be a leftover: an earlier archive at this location
     // was deleted, and one of its uploads arrived only afterward. A higher generation number
-    // therefore does not prove that a segment is newer. Compare the SegmentIds instead, whose order
-    // ignores the generation. It depends on how often an operator has claimed the archive for the
-    // cluster (as is necessary after such a deletion), and then on the segment's number within the
-    // whole archive.
+    // therefore does not prove that a segment is newer, so compare the SegmentIds instead. After
+    // such a deletion, the cluster writes here again only if an operator runs `ctl claim-archive`.
+    // Each SegmentId counts these operator overrides. The id with the higher count is newer. If the
+    // counts are equal, the segment's number within the whole archive decides.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }

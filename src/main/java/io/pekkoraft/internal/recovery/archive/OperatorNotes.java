@@ -17,8 +17,8 @@ import java.util.Optional;
  *   <li>{@code erasures/N}: {@code ctl erase} has removed all deleted data from the files of the
  *       nodes.
  *   <li>{@code reopenings/N}: {@code ctl open --force} has allowed the former cluster to accept
- *       writes again, even if a standby was promoted. All earlier promotions are invalid from then
- *       on.
+ *       writes again, even if a standby was promoted. A standby that was promoted earlier may
+ *       therefore lack acknowledged writes, so its promotion is no longer valid.
  * </ul>
  *
  * The notes of each kind are numbered from 1, and only the newest note is read. A note does not
@@ -86,11 +86,11 @@ public final class OperatorNotes {
   }
 
   /**
-   * Writes a first note if the archive has no note of this kind yet. The node that writes the
-   * archive calls this method for erasures. An earlier {@code ctl erase} may have left no note, for
-   * example in version 0.3.0, so readers who find no note must assume that data may have been
-   * erased at any time. Once a note exists, they know that no erasure has happened after the newest
-   * note.
+   * Writes a first note if the archive has no note of this kind yet, even though no command has
+   * just run. The node that writes the archive calls this method for erasures. An earlier {@code
+   * ctl erase} may have left no note, for example in version 0.3.0, so readers who find no note
+   * must assume that data may have been erased at any time. Once a note exists, they know that no
+   * erasure has happened after the newest note.
    */
   void addIfNone() {
     if (count() == 0) {

@@ -109,9 +109,9 @@ public final class OrderlyStop {
    *
    * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
    *     with writes) from the configured archive location; see {@link DurableWriteGate#check}
-   * @param archiveAll uploads the acknowledged writes to the event store (the replicated journal),
-   *     and the effects of the acknowledged commands to the application's state machines; see
-   *     {@link ArchiveNode#archiveAll}
+   * @param archiveAll uploads all data that has been acknowledged so far to the archive. This
+   *     covers both the event store (the replicated journal) and the application's own state
+   *     machines; see {@link ArchiveNode#archiveAll}
    * @param threads the executor for work that accesses the archive, which may block
    */
   OrderlyStop(
@@ -163,7 +163,8 @@ public final class OrderlyStop {
    * when all nodes that respond accept writes, or fails with a {@link BackupException}.
    *
    * @param isForced whether to reopen the cluster even if a standby has been promoted, that is,
-   *     turned into a new cluster. Reopening abandons that promotion
+   *     turned into a new cluster. Reopening invalidates the archive's record of that promotion,
+   *     but does not stop the new cluster
    */
   public CompletionStage<Done> open(boolean isForced) {
     AUDIT.info("Request to open the cluster for writes{}.", isForced ? " by force" : "");

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
  * the cluster's writes). Writing to the wrong archive would mix two histories, or hide the fact
  * that the real archive is lost.
  *
- * <p>Comparing the ids of the groups is not enough. A staging cluster on cloned disks has the same
- * ids as production, and a missing mount looks like a new archive. The check therefore also uses
- * what the nodes have recorded on their disks ({@link LastSeenSegment}). It forbids writing in five
- * cases:
+ * <p>Comparing the ids of the event store's Raft groups is not enough. A staging cluster on cloned
+ * disks has the same ids as production, and a missing mount looks like a new archive. The check
+ * therefore also uses what the nodes have recorded on their disks ({@link LastSeenSegment}). It
+ * forbids writing in five cases:
  *
  * <ol>
  *   <li>The archive has different group ids.
@@ -283,11 +283,10 @@ final class OwnershipCheck {
     if (failure instanceof SegmentBuilder.Diverged) {
       return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
     } else if (failure instanceof SegmentBuilder.MissingBatch) {
-      // A group that has committed more batches since the end of the archive has a newer hash than
-      // the archive. To compare the two, the check extends the archive's hash with the batches that
-      // follow. No responding replica has the next batch any more: a replica drops a batch once it
-      // counts as archived, or when its retained batches exceed a size limit. Fall back on the
-      // nodes' records.
+      // The hashes cannot be compared, so fall back on the nodes' records. A group has committed
+      // more batches since the end of the archive. The comparison has to extend the archive's hash
+      // with those batches, but no responding replica still has the next one. A replica drops the
+      // batches that it considers archived, and also drops batches when they exceed a size limit.
       return CompletableFuture.completedFuture(checkKnown(found, reports));
     }
     return CompletableFuture.failedFuture(failure);

@@ -195,9 +195,9 @@ public final class RestorePlanner {
                     withLastGood(
                         archive.damaged("no complete base backup leads to its newest writes"),
                         end.segment()));
-    // The time in the end position is the latest time with reliable timestamps (see TrustedTimes).
-    // If the cluster's clocks have jumped since, the restore still includes all writes, but reports
-    // that earlier time.
+    // The restore includes all writes, and reports the time of `end`. That time is the end of the
+    // last trusted range. If the cluster's clocks have jumped since, the newest writes may be later
+    // than the reported time.
     return new RollForward(this, chain.base(), end);
   }
 
@@ -286,10 +286,10 @@ public final class RestorePlanner {
           position = new ArchivePosition(end.segment(), write.last(), millis);
         }
       }
-      // Continue with the next segment. A write receives its timestamp before it commits, so a slow
-      // write with a timestamp before the target time may be stored there. If the current segment
-      // ends at or after the target time, a missing or corrupt next segment only ends the search,
-      // and does not fail the restore.
+      // Continue with the next segment. A write receives its timestamp before it commits, so the
+      // next segment may contain a slow write with a timestamp before the target time. If the next
+      // segment is missing or corrupt, the restore normally fails. But if the current segment ends
+      // at or after the target time, the position found so far is used.
       var next = end.segment() + 1;
       if (next > to
           || end.millis() > millis + TrustedTimes.MAX_COMMIT_MILLIS

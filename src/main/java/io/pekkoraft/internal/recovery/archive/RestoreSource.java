@@ -95,7 +95,8 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
    * Returns the newest base backup from which {@code goal} can be reached, or empty if there is no
    * such backup.
    *
-   * @param firstSegment excludes base backups that need a segment with a lower number
+   * @param firstSegment the number of the oldest segment that may be used. Segments are numbered in
+   *     ascending order, and a base backup that needs an older segment is excluded
    * @param isUsable receives the folder of a base backup, and returns false to exclude that backup
    */
   Optional<ArchiveTail.Base> baseFor(
@@ -114,8 +115,9 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
    * Reads the segment that follows {@code from} on the way to {@code goal}.
    *
    * @return empty if the source does not continue from {@code from}. That happens if the following
-   *     writes were never archived, if their segments were deleted after the retention period, or
-   *     if the source's earlier writes differ from those that {@code from} includes
+   *     writes were never archived, or if their segments were deleted after the retention period.
+   *     It also happens if the histories have diverged, which means that {@code from} includes
+   *     other writes than the source has recorded up to that point
    * @throws BackupException with the reason {@code DAMAGED} if the segment is missing or corrupt
    */
   Optional<ArchiveTail.Step> next(ArchiveCut from, ArchiveCut goal);

@@ -76,9 +76,9 @@ public final class RollForward {
     } catch (BackupException e) {
       throw planner.ofBase(e, baseEntry);
     }
-    // If the last segment is missing or corrupt, estimate the size from the newest catalog instead
-    // of failing here. applyNext() reports the damage later, together with the last time that can
-    // be restored.
+    // If the last segment is missing or corrupt, estimate the size from the newest catalog (the
+    // archive's table of contents) instead of failing here. applyNext() reports the damage later,
+    // together with the last time that can be restored.
     var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
     this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
   }
@@ -124,8 +124,11 @@ public final class RollForward {
   /**
    * Returns the archived snapshots from which the machine groups (the Raft groups that run the
    * application's own state machines) are restored. These are the newest snapshots that are not
-   * later than the end of the restore. As an exception, a restore to the very end of the archive
-   * also accepts snapshots that are slightly newer than the last segment.
+   * later than the end of the restore.
+   *
+   * <p>Snapshots are uploaded separately from the segments, so the newest snapshots may be later
+   * than the archive's last segment. A restore to the very end of the archive uses these snapshots
+   * anyway, in order to restore everything that was archived.
    */
   public SavedMachines machines() {
     try {

@@ -100,8 +100,9 @@ final class RunningCluster implements ArchivedCluster {
   /**
    * Reports the last batch that a replica of an event group has applied.
    *
-   * @param isApplied whether {@code position} is known to include the whole Raft log of the
-   *     replica's peer; see {@link RunningCluster#hasAppliedItsLog}
+   * @param isApplied true if the replica is known to have applied its whole Raft log, so that
+   *     {@code position} includes every batch in that log; see {@link
+   *     RunningCluster#hasAppliedItsLog}
    */
   private record Replica(int group, BatchPosition position, boolean isApplied) {}
 

@@ -170,9 +170,9 @@ public final class ScratchRestore {
    * Throws if the archive is a directory that belongs to a different operating system user than the
    * user of this process.
    *
-   * <p>A file in the archive is readable only by its owner. If a cron job that runs as root stored
-   * a drill report, the nodes could not read the report, and the nodes' own user could not store
-   * any further reports.
+   * <p>The files and folders in the archive are accessible only to their owner. If a cron job that
+   * runs as root stored a drill report, the nodes could not read the report. If that job also
+   * created the folder for the reports, the nodes' own user could not store any further reports.
    */
   private static void requireUserOfNodes(Archive archive) {
     if (archive.store() instanceof DirectoryStore directory) {

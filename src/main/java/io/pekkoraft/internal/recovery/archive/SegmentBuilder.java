@@ -171,9 +171,9 @@ final class SegmentBuilder {
 
   /**
    * Returns true if the built segment omits a write that ends at or before the target offset. This
-   * happens if the segment was full. It also happens if an atomic write has offsets on both sides
-   * of the target. The segment must then end before that write, which also excludes the writes of
-   * other groups from there up to the target.
+   * happens if the segment was full. It also happens if the target lies inside a write of several
+   * events, each of which has its own offset. A write must not be split, so the segment then ends
+   * before that write. Any writes of other groups between that end and the target are omitted too.
    */
   boolean isPartial() {
     return isPartial;

@@ -31,8 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
  * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has
- * every acknowledged write). After a restart, the nodes therefore accept writes even if the archive
- * is unreachable.
+ * every acknowledged write). After a restart, the nodes therefore accept writes as usual.
  */
 final class ShutdownUpload implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownUpload.class);

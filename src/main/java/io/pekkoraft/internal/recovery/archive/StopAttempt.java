@@ -29,9 +29,10 @@ import org.slf4j.LoggerFactory;
  * The nodes therefore first promise durably not to acknowledge any further writes ({@link
  * DurableWriteGate}), and only a segment that is started after that promise is declared final.
  *
- * <p>The nodes that respond must hold a majority of the peers of each Raft group of the event store
- * and of {@code ClusterRaft}. {@link io.pekkoraft.internal.core.group.WriteGate} explains why the
- * remaining nodes cannot acknowledge writes either.
+ * <p>The nodes that respond must hold a majority of the peers of each Raft group. This applies to
+ * the event store's groups, and to the groups in which {@code ClusterRaft} runs the application's
+ * state machines. {@link io.pekkoraft.internal.core.group.WriteGate} explains why the remaining
+ * nodes cannot acknowledge writes either.
  */
 final class StopAttempt implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
@@ -210,8 +211,8 @@ final class StopAttempt implements BackgroundJob {
   /**
    * Records in the archive that the failed attempt is canceled, so that the nodes accept writes
    * again. If a node was already closed before this attempt, the method cancels nothing and returns
-   * false. It also returns false if the archive is unreachable. In both cases, nodes may stay
-   * closed.
+   * false, because canceling would also undo that earlier closing. The method also returns false if
+   * the archive is unreachable. In both cases, nodes may stay closed.
    */
   private boolean reopens(CloseAttempt failed) {
     if (participants.stream().anyMatch(it -> it.refusal().isPresent())) {

@@ -23,17 +23,20 @@ import java.util.Optional;
  * 10:45 would stop at the first of these writes, and silently lose 15 minutes.
  *
  * <p>This class therefore divides the archive into {@link TrustedTimeRange}s, in each of which the
- * time ran normally. In the example, the ranges are "until 10:30" and "from 10:35". A restore to
- * 10:45 looks for its last write only in the second range, and includes all writes before that
- * write. A restore to 10:32 is rejected, because that time is <em>uncertain</em>.
+ * time ran normally. Both ends of a range have a time and an offset. In the example, the ranges are
+ * "until 10:30" and "from 10:35". A restore to 10:45 looks for its last write only in the second
+ * range, and includes all writes before that write. A restore to 10:32 is rejected, because that
+ * time is <em>uncertain</em>.
  *
  * <p>The class works in two stages:
  *
  * <ol>
  *   <li>{@link #after} adds the clock readings of each new segment: the timestamp of each write,
  *       and the start time of the archiver's round. The last range is called <em>open</em> as long
- *       as readings can extend it. The range is closed if the {@link ClusterClock} did not trust a
- *       reading, if the time has stepped back, or if all nodes were down for more than a minute.
+ *       as readings can extend it. The range is closed if a reading is untrusted, if the time has
+ *       stepped back, or if all nodes were down for more than a minute. The {@link ClusterClock}
+ *       marks a reading as untrusted if no majority of the nodes agrees on the time, or if the
+ *       clocks have recently jumped.
  *   <li>{@link #trusted} resolves contradictions between the ranges. Contradictions arise because a
  *       process that starts with a wrong clock observes no jump, and therefore trusts that clock.
  * </ol>
@@ -85,10 +88,10 @@ record TrustedTimes(
    *     their new writes. With this segment, the archive contains all writes that were acknowledged
    *     by then. Empty if the segment is partial, which means that it leaves some of those writes
    *     to the next segment
-   * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, read after the
-   *     archiver fetched the writes. The baseline time normally follows a jump of the clocks only
-   *     after the new time has lasted for 15 minutes. No correct timestamp of these writes is later
-   *     than this time plus the clock skew
+   * @param endedMillis the time after the archiver fetched the writes. It is a {@linkplain
+   *     ClusterClock#baselineMicros baseline time}, which advances with the monotonic clock and
+   *     normally ignores a jump of the wall clocks for 15 minutes. A write's timestamp is regarded
+   *     as wrong if it is later than {@code endedMillis} plus the clock skew
    * @param observedSinceMillis the time since which at least one node has always been running, and
    *     would have noticed a clock jump
    * @param revoked the latest period that the clock first trusted and later found to be wrong
@@ -205,10 +208,12 @@ record TrustedTimes(
      * Adds the time at which the round started, so that a range also grows while nothing is
      * written.
      *
-     * <p>If the segment has writes, some of them may be later than this time. The time may then
-     * extend the open range, but must not start a new one. The reason is that a restore includes
-     * all writes up to the first offset of a range, whatever their timestamps. The last offset of a
-     * range only limits the search for a time.
+     * <p>The time is recorded together with the offset at which the segment ends, although some of
+     * the segment's writes may be later than that time. A segment with writes therefore must not
+     * start a new range here. A restore to a time in a range includes all writes up to the range's
+     * first offset, whatever their timestamps, so it would include those later writes. Extending
+     * the open range is safe, because the range's last offset only limits where a restore searches
+     * for its last write.
      *
      * @param offset the offset at which the segment ends
      */
@@ -314,9 +319,9 @@ record TrustedTimes(
    * clock was wrong either before or after the step. The accepted ranges that end after the start
    * of {@code next} are called <em>contradicted</em>. If all contradicted ranges also start after
    * the start of {@code next}, then {@code next} replaces them once it has lasted longer than they
-   * did together. As long as {@code next} does not replace them, it is added alongside them once it
-   * has lasted 15 minutes. Without the 15-minute rule, the correct times that follow a month with a
-   * wrong clock would not be accepted for another month.
+   * did together. If {@code next} does not replace them but has lasted at least 15 minutes, it is
+   * accepted in addition to them. Without the 15-minute rule, the correct times that follow a month
+   * with a wrong clock would not be accepted for another month.
    *
    * <p>For example, a node runs for 10 minutes with tomorrow's date, and then restarts with the
    * correct date. For the first 10 minutes, the new range is not accepted. After that it is the

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  *   <li>The event groups have committed new batches of writes. The segment contains these batches.
  *   <li>The groups are idle. The segment is empty, and only extends the range of restorable times
  *       to the present. The groups do not have to write anything for such a segment.
- *   <li>The archive is new, or no node still has the batches that follow the last archived batch.
- *       An empty segment skips to the present, and the next base backup includes the skipped
- *       writes. Unless the archive is new, the catalog records a gap, which is a period that cannot
- *       be restored.
+ *   <li>The archive is new, or the next batch to archive no longer exists on any node. The segment
+ *       is empty, and skips all writes up to the present. The skipped writes reach the archive only
+ *       as part of the next base backup. Unless the archive is new, the catalog records a gap,
+ *       which is a period that cannot be restored.
  * </ol>
  *
  * This class is not thread-safe, and only the archiver calls it. The callbacks of the returned
@@ -185,8 +185,9 @@ final class UploadPlanner {
 
   /**
    * Returns the minimum offset that the next segment should reach. This is the offset at which the
-   * archive ends, or the offset of a base backup if that is higher. A new base backup can be
-   * restored only after the segments have reached its offset.
+   * archive ends, or the offset of a base backup if that is higher. A base backup may contain
+   * writes up to its offset, so a restore from it cannot stop at an earlier point. The backup
+   * therefore becomes usable only when the segments have reached that offset.
    */
   private static long offsetToReach(ArchiveCatalog catalog) {
     return catalog.inventory().bases().stream()

@@ -162,8 +162,9 @@ public final class BackupDirectory {
   }
 
   /**
-   * Returns the names of all files that have a checksum, except the manifest. In the archive, this
-   * can include files that the manifest does not name, such as {@code segment.json}.
+   * Returns the names of all files that have a checksum, except the manifest. A backup in the
+   * archive can have files with a checksum that the manifest does not name, and these files are
+   * included.
    */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
@@ -366,9 +367,10 @@ public final class BackupDirectory {
    * the file's checksum. The copy has the same state, but no client sessions. See {@link
    * SnapshotContent#copyAsRestored}.
    *
-   * @param restoredAt the log index at which the restored group begins, which tells its state
-   *     machine that earlier commands may have been lost. Empty if the backup is known to include
-   *     every command
+   * @param restoredAt the log index to record in the copy as the point of the restore. It warns the
+   *     state machine that the original group may have applied further commands after the backup
+   *     was taken, which are now lost. Empty if no warning is needed, because the backup is known
+   *     to include every command of the original group
    */
   void copyAsRestored(String file, Optional<LogIndex> restoredAt, OutputStream out) {
     Reader<byte[]> copyAll =

@@ -82,7 +82,8 @@ record BackupManifest(
    * {@code batches} with the batches of writes from that checkpoint up to the instant of the
    * backup.
    *
-   * @param position the position of the group after the last of these batches
+   * @param position identifies the last batch that the backup includes, within the sequence of all
+   *     batches that the group has applied
    * @param lastScrub the start time of the last scrub (the background check for corrupt data) that
    *     found all data of the copied replica correct
    * @param erasureMark the checkpoint may still contain data that was deleted at or after this
@@ -160,7 +161,8 @@ record BackupManifest(
 
   /**
    * Returns true if the file belongs to a database checkpoint. The checksum of such a file is in
-   * the manifest, so the file {@code checksums} needs no line for it.
+   * the manifest. The checksums of the other data files are in a separate file of the backup, named
+   * {@code checksums}.
    */
   static boolean isOfCheckpoint(String file) {
     return file.contains("/") && !file.endsWith("/batches");

@@ -40,9 +40,9 @@ final class BackupStream extends InputStream {
   private final Supplier<CompletableFuture<BackupSource>> opener;
 
   /**
-   * The attempt to take the snapshots and the database checkpoints (point-in-time copies of the
-   * files) of which the backup consists. Null before the first read, and after a restart until the
-   * next read.
+   * The attempt to collect the content of the backup: snapshots of the application's state
+   * machines, and checkpoints (point-in-time copies of the files) of the event store's databases.
+   * Null before the first read, and after a restart until the next read.
    */
   private @Nullable CompletableFuture<BackupSource> opening;
 

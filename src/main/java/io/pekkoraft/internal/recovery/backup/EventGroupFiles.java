@@ -23,11 +23,11 @@ import java.util.stream.IntStream;
  * replica's RocksDB files) and the batches of writes from that checkpoint up to a {@link
  * ConsistentCut}, an instant that is common to all groups.
  *
- * <p>Taking a checkpoint flushes the replica's database and hard-links all its files. That is too
- * slow to do while the groups' writes are paused for the consistent cut. The checkpoints are
- * therefore taken first, say at batches 890 and 447, and the consistent cut then finds batches 900
- * and 450. A replica retains the batches that follow a checkpoint, so the backup adds those 10 and
- * 3 batches, and a restore applies them.
+ * <p>Finding a consistent cut briefly pauses the writes of all groups. Taking a checkpoint is too
+ * slow to do during that pause, because it flushes the replica's database and hard-links all its
+ * files. The checkpoints are therefore taken first, say at batches 890 and 447 of two groups, and
+ * the consistent cut then finds batches 900 and 450. A replica retains the batches that follow a
+ * checkpoint, so the backup adds those 10 and 3 batches, and a restore applies them.
  *
  * <p>No method blocks. An instance supports a single reader.
  */

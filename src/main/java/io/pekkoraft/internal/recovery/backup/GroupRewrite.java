@@ -21,9 +21,10 @@ import java.util.function.LongConsumer;
  * see {@link Regrouping}.
  *
  * <p>Call {@link #fill} for each old group in ascending order, then {@link #write} for the changes
- * that follow the backup, and finally {@link #finish}. This class keeps no progress of its own.
- * After a crash, the caller can therefore repeat this sequence from any call up to the first one
- * whose effect was not yet durable. The methods block.
+ * that follow the backup, and finally {@link #finish}. The methods block.
+ *
+ * <p>This class does not record its progress. After a crash, the caller resumes the sequence at the
+ * first call whose effect was not yet durable, or at any earlier call.
  */
 public final class GroupRewrite {
 
@@ -150,23 +151,22 @@ public final class GroupRewrite {
   }
 
   /**
-   * Returns the bound that the restored data gives for the offsets (positions in the order of all
-   * writes) of the backed-up cluster.
-   *
-   * <p>That cluster may have kept writing after the backup. Offsets are derived from the clock, so
-   * the time {@code nowMicros} normally bounds the offsets of those later writes. The result does
-   * not include that bound, so a complete bound is the maximum of the two. The result covers what
-   * the time alone does not:
+   * Returns an upper bound for the offsets (positions in the order of all writes) of the backed-up
+   * cluster, as far as the restored data shows them:
    *
    * <ul>
-   *   <li>It is at least the highest offset that the groups have stored.
+   *   <li>The result is at least the highest offset that the groups have stored.
    *   <li>After a clock fault, a group may assign offsets that are ahead of the clock by a stored
    *       amount. The result is then at least the offset that this group can have reached by {@code
    *       nowMicros}.
    * </ul>
    *
-   * Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has been
-   * called.
+   * The backed-up cluster may have kept writing after the backup, with offsets that are derived
+   * from the clock. To cover those writes too, the caller must take the maximum of the result and
+   * the offset that corresponds to {@code nowMicros}.
+   *
+   * <p>Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has
+   * been called.
    */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);

@@ -168,8 +168,9 @@ public final class MachineSnapshots {
    * The end of a machine group's log. The archive uses this information to avoid copying the
    * snapshot of a group that has not changed.
    *
-   * @param lastChanged an index after which no entry changes the state that a restore reads from a
-   *     snapshot. The later entries, such as the no-op of a new leader, need no new snapshot
+   * @param lastChanged the index of the last entry that counts as a change of the group's state.
+   *     The later entries, such as the no-op of a new leader, make no difference to a restore, and
+   *     need no new snapshot
    * @param lastIndex the index of the last entry in the leader's log
    */
   public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
@@ -198,7 +199,8 @@ public final class MachineSnapshots {
 
   /**
    * Returns the end of the log of each of the {@link #groups}, keyed by group name. The value is
-   * empty for a group that has no leader with a quorum in its term (see {@link ConfirmedLeader}).
+   * empty if the group has no leader, or if no quorum confirms that it is still in the leader's
+   * term (see {@link ConfirmedLeader}).
    *
    * @param countsElapsedTime true to count every log entry as a change while the state machine has
    *     a pending timer. Each entry records how much time has passed in the group, so even an entry

@@ -153,7 +153,8 @@ public record NewCluster(
    * Assigns the groups to data directories, and generates new random ids for the cluster, its
    * groups and their peers.
    *
-   * @param all the directories over which the event groups were spread when their data was loaded
+   * @param all the directories over which the restore or standby has spread the data of the event
+   *     groups
    * @param founders the directories in {@code all} with which the new cluster is first started, for
    *     example those of the standby nodes that are available at the promotion. Each event group
    *     must have a replica in at least one of these directories. The running cluster later adds
@@ -200,10 +201,10 @@ public record NewCluster(
 
   /**
    * Returns a copy of this description in which {@link #hasFinalSnapshots} is set, for a planned
-   * promotion without data loss. After any other restore, the former cluster may have granted a
-   * lock after the snapshot was taken. A restored lock state machine does not know the holder of
-   * such a lock, and has to wait until the lock has certainly expired. With this flag, it does not
-   * have to wait.
+   * promotion without data loss. The flag matters to the state machine of the library's distributed
+   * locks, for example. Without the flag, the former cluster may have granted a lock after the
+   * snapshot was taken. The restored state machine does not know the holder of such a lock, and has
+   * to wait until the lock has certainly expired. With the flag, it does not have to wait.
    *
    * <p>The flag is not set if the data has format version 8, that of release 0.3.0. Some nodes of
    * such a standby may still run that release and would ignore the flag, so the replicas of a group

@@ -35,7 +35,7 @@ public record SavedSnapshots(
       new SavedSnapshots(new TreeMap<>(), new TreeMap<>(), List.of());
 
   /**
-   * The amount by which the clock that timestamped the backup may have been ahead of this machine's
+   * The amount by which the clock that timestamped the backup may have been ahead of the local
    * clock.
    */
   static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
@@ -88,12 +88,13 @@ public record SavedSnapshots(
 
   /**
    * Rejects the restore if {@code now} is before the time of the saved data, which means that
-   * either this machine's clock or the clock of the backup is wrong. Applications use a group's
-   * terms and log indexes as fencing tokens. A restored group derives its first term and index from
-   * the clock, so with a clock that is behind, it could repeat the tokens of the group that was
-   * backed up. The check always passes if there are no snapshots.
+   * either the local clock or the clock of the backup is wrong. Applications use a group's terms
+   * and log indexes as fencing tokens. A restored group derives its first term and index from the
+   * clock, so with a clock that is behind, it could repeat the tokens of the group that was backed
+   * up. The check always passes if there are no snapshots.
    *
-   * @param restored the time of the restored data, which may be later than all snapshots
+   * @param restored the time up to which the event store's data is restored. The time of the saved
+   *     data is the latest of this time and the times of the snapshots
    */
   public void requireClock(Instant now, Instant restored) {
     var saved =

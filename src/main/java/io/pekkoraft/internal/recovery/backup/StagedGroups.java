@@ -312,11 +312,12 @@ public final class StagedGroups implements AutoCloseable {
    * store. The former cluster is the cluster from which the backup was taken, and it may have kept
    * writing until {@code nowMicros}.
    *
-   * <p>Offsets are derived from the clock. Normally, the restored cluster's clock therefore keeps
-   * it above the writes that followed the backup, and the result covers only the offsets in the
-   * backup. After a clock fault, however, a group's offsets may stay ahead of the clock, and the
-   * group stores this difference (see {@link TimeMark}). The result then also covers {@code
-   * nowMicros} plus the difference. It cannot cover a difference that arose only after the backup.
+   * <p>Offsets are derived from the clock. Normally, new offsets are therefore higher than those of
+   * the writes that followed the backup, and the result only needs to be at least as high as the
+   * offsets in the backup. After a clock fault, however, a group's offsets may stay ahead of the
+   * clock, and the group stores this difference (see {@link TimeMark}). The result is then also at
+   * least the offset for {@code nowMicros} plus the difference. It cannot allow for a difference
+   * that arose only after the backup.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()

@@ -49,17 +49,17 @@ public sealed interface ExportLine {
   int FORMAT = 1;
 
   /**
-   * The first line of an export.
+   * The first line of an export. An export is written from a backup of the event store.
    *
    * <p>An <em>incremental export</em> contains only the writes after a given offset, which is the
    * value of {@code next} in the previous export. It omits the events above its own {@code next},
    * so that no event appears in two incremental exports. An export that is not incremental includes
    * those events.
    *
-   * @param offset the offset of the last write in the data from which the export was made
+   * @param offset the offset of the last write in the backup
    * @param next the offset after which the next incremental export continues. It is chosen before
-   *     the data is copied for the export, and the copy contains every write up to it. The copy may
-   *     also contain some, but not all, of the writes above it; see {@link ExportOffset}
+   *     the backup starts, and the backup contains every write up to it. The backup may also
+   *     contain some, but not all, of the writes above it; see {@link ExportOffset}
    * @param partial the filters of a partial export, or empty for a full export
    * @param gaps the offset ranges from which no query may resume; see {@link Gap}. The list is
    *     empty for a partial export
@@ -202,9 +202,10 @@ public sealed interface ExportLine {
    * that had not reached {@code offset} can detect that it has missed events.
    *
    * <p>A slice and topic can have many markers whose {@code removedAt} is not 0. One additional
-   * line summarizes them by their highest offset, so that a projection that has reached this offset
-   * does not have to check them one by one. The summary has no {@code removedAt}. Its topic is the
-   * bitwise complement of their topic, which distinguishes it from an ordinary marker.
+   * line summarizes these markers. Its {@code offset} is the highest {@code offset} among them, so
+   * a projection that has reached this offset does not have to check them one by one. The summary
+   * has no {@code removedAt}. Its topic is the bitwise complement of their topic, which
+   * distinguishes it from an ordinary marker.
    *
    * @param topic the hash that identifies the tag or entity type of the deleted events
    * @param offset the highest offset of the deleted events, or empty if it is unknown
@@ -238,9 +239,11 @@ public sealed interface ExportLine {
    * processed in part.
    *
    * @param sources the tags or slice ranges that the instance reads
-   * @param shares the slice ranges for which the instance records the progress, each with the
-   *     offset up to which the previous instance has processed it. Empty if these ranges are
-   *     exactly those in {@code sources}, and none has such an offset
+   * @param shares the slice ranges that the instance owns, which means that it records how far they
+   *     are processed. The instance keeps a range that it has stopped reading until another
+   *     instance takes that range over. Each range has the offset up to which its previous owner
+   *     processed it, or 0. The value is empty if the instance owns exactly the slice ranges in
+   *     {@code sources}, and all these offsets are 0
    * @param retired true if an operator has declared with {@code ctl retire} that the instance no
    *     longer runs
    */

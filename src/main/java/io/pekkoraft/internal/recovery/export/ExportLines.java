@@ -39,10 +39,13 @@ import java.util.stream.Stream;
  *
  * <p>The header comes first, followed by the selected entities with their events, snapshots and
  * durable states. A full export continues with the projections, the deletion markers and the
- * refused offsets. A deletion marker lets a projection detect that it has missed deleted events. A
- * refused offset is one from which a query was not allowed to resume, for example because a restore
- * from a backup had discarded that write. It is exported so that it continues to be refused. The
- * last line has the number of lines between the header and itself.
+ * refused offsets. The last line states the number of lines between the header and itself.
+ *
+ * <p>A deletion marker lets a projection detect that it has missed deleted events. A refused offset
+ * is a single offset from which a query has tried to resume without success, for example because a
+ * restore from a backup had discarded that write. Such an offset may lie outside the ranges that
+ * the header lists as invalid (see {@link #gaps}), so it is exported separately in order to remain
+ * refused.
  */
 final class ExportLines {
   private final Selection selection;

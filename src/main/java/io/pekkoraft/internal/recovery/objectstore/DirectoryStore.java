@@ -142,8 +142,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
       try (channel) {
         Files.deleteIfExists(path);
       } catch (IOException ignored) {
-        // Ignore the failure, because no reader uses the temporary file. In the archive (the
-        // continuous backup), the file is deleted when the folder that contains it expires.
+        // Ignore the failure, because no reader uses the temporary file. If this store holds the
+        // continuous backup, the file is deleted together with the old backup data in its folder.
       }
     }
   }

@@ -49,13 +49,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
  * for each other, so no pause is needed between rounds.
  *
- * <p>The standbys share their plan (the description of what they restore) and the ids of the new
- * cluster through a {@link StandbyCoordination}. The source may be read-only, so these objects are
- * stored among the temporary files of the first directory, which is published last. For example,
- * suppose that the process is killed after it has published the second of three directories. The
- * repeated command finds the ids of the new cluster in the first directory, so the two remaining
- * directories become part of the same cluster. Each directory is marked with the id of its restore
- * (the <em>run</em>), so a directory that belongs to another restore is rejected.
+ * <p>The standbys share their plan (the description of what they restore) and the ids that are
+ * generated for the new cluster and its Raft groups through a {@link StandbyCoordination}. The
+ * source may be read-only, so these objects are stored among the temporary files of the first
+ * directory, which is published last. For example, suppose that the process is killed after it has
+ * published the second of three directories. The repeated command finds these ids in the first
+ * directory, so the two remaining directories become part of the same cluster. Each directory is
+ * marked with the id of its restore (the <em>run</em>), so a directory that belongs to another
+ * restore is rejected.
  */
 public final class LocalRestore implements BackgroundJob {
   private static final long MEMORY_BYTES = 64 << 20;
@@ -223,12 +224,14 @@ public final class LocalRestore implements BackgroundJob {
    * Returns true if this command restores the same data as the interrupted command that chose the
    * state {@code earlier}.
    *
-   * <p>Both states must have the same event store offset (position in the order of all writes).
-   * Their times are compared only if the operator has requested a time, because the archive of an
-   * idle cluster keeps gaining segments that contain no writes. The newest point of such an archive
-   * gets a later time, although the data is the same. For a restore of the newest point, the
-   * snapshots of the groups that run an application's state machine are compared as well, because
-   * the commands of those groups do not change the event store offset.
+   * <p>Both states must have the same event store offset (position in the order of all writes). If
+   * the operator has requested a time, they must also have the same time. Otherwise their times may
+   * differ, because the archive of an idle cluster keeps gaining segments that have a later time
+   * but contain no writes.
+   *
+   * <p>For a restore of the newest point, the snapshots of the groups that run an application's
+   * state machine are compared as well, because the commands of those groups do not change the
+   * event store offset.
    */
   private boolean endsLike(ArchivedState earlier) {
     var state = selection.state();

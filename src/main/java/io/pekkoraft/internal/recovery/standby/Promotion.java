@@ -28,7 +28,12 @@ import java.util.stream.IntStream;
  * first <em>fences</em> the former cluster, by writing an object to the archive that makes that
  * cluster reject writes (it is then <em>shut out</em>). It then stores a <em>decision</em>, which
  * fixes the archive position (the <em>cut</em>) at which all standby nodes stop, and the id and
- * nodes of the new cluster.
+ * nodes of the new cluster. The decision also lists any possible data loss.
+ *
+ * <p>The command and the nodes communicate only through the objects of a {@link
+ * StandbyCoordination}. The decision is such an object. Each node also stores a periodic
+ * <em>report</em> there, which says what data the node has restored. These objects can be kept in a
+ * different directory or bucket than the archive, so that they survive the loss of the archive.
  *
  * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
  * continues to acknowledge writes. For a planned failover, an operator therefore first
@@ -38,9 +43,9 @@ import java.util.stream.IntStream;
  *
  * <p>The cut is normally the end of the archive, to which each node advances on its own once it has
  * read the decision. If the archive is lost, the nodes cannot advance, and may have stopped at
- * different segments. In that case, the cut is the newest state for which every event group (a Raft
- * group that stores a share of the event store's entities) has a replica on some node. The nodes
- * that do not have this state join the new cluster without data.
+ * different segments. In that case, the cut is the newest position at which every event group (a
+ * Raft group that stores a share of the event store's entities) has a replica on some node. The
+ * nodes that have stopped elsewhere join the new cluster without data.
  *
  * <p>A decision cannot be changed, because nodes may already have carried it out. However, the
  * decision becomes <em>void</em> if the former cluster is reopened for writes, for example with
@@ -81,8 +86,8 @@ public final class Promotion {
   private boolean isForced;
 
   /**
-   * The state of the data that the archive can provide. The field is set in {@code CHECKING}, and
-   * is updated in {@code FREEZING}.
+   * The data that the archive can provide. The field is set in {@code CHECKING}, and is updated in
+   * {@code FREEZING}.
    */
   private Offer offer;
 
@@ -100,8 +105,8 @@ public final class Promotion {
   private Optional<Long> reopenings = Optional.empty();
 
   /**
-   * The promotion recorded in the archive that makes the former cluster reject writes, or empty if
-   * no such record is known. The record may belong to another standby.
+   * The fencing object in the archive, which makes the former cluster reject writes, or empty if no
+   * such object is known. The promotion of another standby may have written it.
    */
   private Optional<ArchivedStops.Claim> claim = Optional.empty();
 
@@ -112,7 +117,7 @@ public final class Promotion {
   private Optional<FinalSegment> fencedAt = Optional.empty();
 
   /**
-   * The state of the data and the founding nodes of the new cluster. The field is set in {@code
+   * The data and the founding nodes with which the new cluster starts. The field is set in {@code
    * CHOOSING}.
    */
   private Choice choice;
@@ -280,9 +285,10 @@ public final class Promotion {
   }
 
   /**
-   * Fences the former cluster at its final segment, for a promotion without {@code --force}.
-   * Rejects the promotion unless both the former cluster and any other standby are shut out, so
-   * that only the new cluster will accept writes.
+   * Fences the former cluster at its final segment, for a promotion without {@code --force}. The
+   * archive holds only one fencing object, so this also keeps other standbys of the same archive
+   * from being promoted without {@code --force}. Rejects the promotion if the fencing fails or
+   * another standby was first, because two clusters could then accept writes.
    */
   private void fence() {
     try {
@@ -412,10 +418,11 @@ public final class Promotion {
    * does not confirm that the former cluster is shut out. Tries to fence the former cluster again,
    * because the archive may have become writable since the earlier command.
    *
-   * <p>If a decision lists no possible data loss, each node waits for the same confirmation before
-   * it turns its directory into a data directory. This method lifts that requirement (see {@link
-   * StandbyCoordination#waiveConfirmation}), and adds {@code loss} to the sentences that warn the
-   * operator of possible data loss.
+   * <p>A decision that lists no possible data loss promises that no write is lost. That is true
+   * only while the former cluster is shut out, so the nodes normally carry out such a decision only
+   * if the archive confirms the fencing. This method lets them continue without the confirmation
+   * (see {@link StandbyCoordination#waiveConfirmation}). In return, it adds {@code loss} to the
+   * sentences that warn the operator of possible data loss.
    */
   private void repeatUnconfirmed(String loss) {
     readArchive(); // This call throws if the archive belongs to another cluster.
@@ -474,11 +481,11 @@ public final class Promotion {
    * Returns the final segment of the closed former cluster. If there is no valid final segment,
    * adds the reason to {@code losses} and returns empty.
    *
-   * <p>An operator may run {@code ctl open} without {@code --force} after the cluster has been
-   * fenced. That command marks the final segment as invalid in the archive, but does not reopen the
-   * cluster, because each node finds the promotion in the archive and keeps rejecting writes. If
-   * this command has fenced the cluster at a final segment, this method therefore returns that
-   * segment despite the mark.
+   * <p>Once this command has fenced the cluster at a final segment, this method returns that
+   * segment even if the archive has since marked it as invalid. The mark appears if an operator
+   * runs {@code ctl open} without {@code --force} after the fencing. No write can follow the
+   * segment in that case, because each node of the former cluster finds the fencing object and
+   * keeps rejecting writes.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {

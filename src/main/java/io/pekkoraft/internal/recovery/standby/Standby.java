@@ -423,9 +423,10 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Performs one step for a node that keeps corrupt databases. A corrupt database cannot be used at
-   * all, so the node only checks whether the archive can replace the data now, or whether a
-   * promotion has decided to start the new cluster without this node.
+   * Performs one step for a node that keeps corrupt databases. A database that was found to be
+   * corrupt rejects all operations, even if most of its files are intact. The node therefore only
+   * checks whether the archive can replace the data now, or whether a promotion has decided to
+   * start the new cluster without this node.
    */
   private Next awaitReplacement() {
     isFrozen = coordination.isFrozen();
@@ -587,8 +588,8 @@ public final class Standby implements BackgroundJob {
    * the Raft peers that the decision assigns to the directory.
    *
    * <p>The node then joins the new cluster as a new node without data. Any data in the directory is
-   * discarded, because the peers that were assigned to this node may already have voted from
-   * another directory, and must not vote twice.
+   * discarded, and no peers are created in it. Another directory may already run the peers that
+   * this node would have held, and a second copy of a peer could vote twice in one term.
    */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
@@ -799,8 +800,8 @@ public final class Standby implements BackgroundJob {
    * throws only if {@code isLossless} is true and the operator has not waived the confirmation with
    * {@code --force}.
    *
-   * @param isLossless true if the decision lists no possible data loss. That promise holds only as
-   *     long as the former cluster accepts no further writes
+   * @param isLossless true if the decision lists no possible data loss. Such a promotion would lose
+   *     data after all if the former cluster accepted further writes
    */
   private void requireConfirmed(ArchivedStops.Takeover takeover, boolean isLossless) {
     var holds = new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.HOLDS;

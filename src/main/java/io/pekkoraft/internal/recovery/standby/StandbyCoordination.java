@@ -28,7 +28,8 @@ import java.util.stream.IntStream;
  * <em>former cluster</em> until a {@link Promotion} turns them into a new cluster. The archive
  * consists of base backups and of segments with the later writes. An ordinary <em>restore</em> uses
  * the same objects, but stops at a fixed point and needs no promotion. In both cases, a node
- * <em>finishes</em> by turning its directory into a data directory of the new cluster.
+ * <em>finishes</em> by turning its directory into a data directory of the new cluster. Each
+ * directory has a random id, which a node generates when it starts with an empty directory.
  *
  * <p>The nodes never communicate directly. Instead, they read and write the following JSON objects,
  * which are stored in the archive or in another directory or bucket.
@@ -41,7 +42,7 @@ import java.util.stream.IntStream;
  *   standby/frozen      tells the nodes to stop following, because a promotion has started
  *   standby/promotion   the {@link Decision}
  *   standby/unconfirmed lets the nodes finish although the archive does not confirm that the
- *                       former cluster rejects writes; written by --force
+ *                       former cluster rejects writes; written by backup promote --force
  *   standby/founder-ID  ensures that only one copy of the directory with this id creates
  *                       Raft peers of the new cluster; see {@link #mayFound}
  * </pre>
@@ -107,9 +108,9 @@ public record StandbyCoordination(ObjectStore store) {
   record Node(String name, String zone) {
 
     /**
-     * Returns a description of this node's data directory in which the node's name serves as the
-     * directory id. The real id is not used before the promotion, because the node's disk may be
-     * replaced until then.
+     * Returns a description of this node's data directory that has the node's name in place of the
+     * directory's random id. The random id is not used before the promotion, because it changes if
+     * the node's disk is replaced.
      */
     NewCluster.Directory asDirectory() {
       return new NewCluster.Directory(name, name, zone);
@@ -123,19 +124,21 @@ public record StandbyCoordination(ObjectStore store) {
    * @param highestOffset an event store offset (position in the order of all writes). The new
    *     cluster assigns only higher offsets
    * @param losses sentences that describe the possible data loss that the operator has accepted
-   *     with {@code --force}
+   *     with {@code backup promote --force}
    * @param isFormerShutOut true if the archive contains the object that makes the former cluster
    *     reject writes, which is called shutting that cluster out
-   * @param stop the number that the archive gave to the run of {@code ctl close} that stopped the
-   *     former cluster's writes before the promotion. Empty if that cluster may still have been
-   *     accepting writes when it was shut out
-   * @param takeover the facts with which a later check determines whether the former cluster has
-   *     been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
+   * @param stop the number of the <em>stop</em> that preceded the promotion. In a stop, an operator
+   *     ends the former cluster's writes with {@code ctl close}. Stops are numbered consecutively
+   *     and recorded in the archive. Empty if that cluster may still have been accepting writes
+   *     when it was shut out
+   * @param takeover the facts with which {@link #standingIn} determines whether the former cluster
+   *     has been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
    * @param erasure the number of the segment that was the newest when {@code ctl erase} last
    *     removed deleted data from the former cluster's files. Before a node finishes, it must
    *     remove the data that was deleted up to that segment from its own files too. The value
    *     {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
-   *     removed. Only a promotion without {@code losses} sets this field
+   *     removed. Empty for a restore and for a promotion with {@code losses}, after which the
+   *     operator is asked to run {@code ctl erase} again instead
    */
   public record Decision(
       ArchivedState state,

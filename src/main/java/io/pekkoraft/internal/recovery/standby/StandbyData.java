@@ -189,9 +189,14 @@ final class StandbyData implements AutoCloseable {
 
   /**
    * Returns true if applying further segments cannot bring the databases to exactly the state at
-   * {@code goal}. Either they may already contain writes that {@code goal} does not include, or
-   * they have reached its position in the archive with a different state, so that no segment is
-   * left to apply.
+   * {@code goal}. There are two such cases:
+   *
+   * <ul>
+   *   <li>The databases may already contain writes that {@code goal} does not include.
+   *   <li>The databases have reached the archive position of {@code goal}, so no segment is left to
+   *       apply, but their cut differs from {@code goal}. For example, a base backup can contain
+   *       internal writes of the event store that do not advance the archive position.
+   * </ul>
    */
   boolean isBeyond(ArchiveCut goal) {
     return !goal.includes(written) || cut.endsLike(goal) && !cut.equals(goal);
@@ -227,10 +232,11 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      // The segment to apply has a lower number than erasedAt, which the data had already reached.
-      // This happens if a new archiver (the node that writes the archive) has not seen the last
-      // segments of its predecessor, and reuses their numbers. The old number cannot be compared
-      // with the new ones, so reset erasedAt to 0, which means that nothing is known to be erased.
+      // The segment numbers have gone backward. This happens if a new archiver (the node that
+      // writes the archive) has not seen the last segments of its predecessor. It then reuses their
+      // numbers, and the replay continues with its first segment. erasedAt is one of the old
+      // numbers and cannot be compared with the new ones. Reset it to 0, which means that nothing
+      // is known to be erased.
       saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {
@@ -279,9 +285,10 @@ final class StandbyData implements AutoCloseable {
   }
 
   /**
-   * Returns an upper bound for the offsets (positions in the order of all writes) that the former
-   * cluster can have assigned in these groups by {@code time}; see {@link
-   * GroupRewrite#offsetBound}.
+   * Returns an upper bound for the offsets (positions in the order of all writes) that these
+   * databases contain. Offsets are derived from the clock, but after a clock fault, a group's
+   * offsets can run ahead of the clock. The result also covers the offsets that such a group of the
+   * former cluster can have reached by {@code time}. See {@link GroupRewrite#offsetBound}.
    */
   long offsetBound(Instant time) {
     return rewrite.offsetBound(EpochMicros.of(time));
@@ -291,16 +298,16 @@ final class StandbyData implements AutoCloseable {
    * Durably prepares the databases for the new cluster, in two steps. First, if the number of event
    * groups has changed, the method merges the per-group records of the former groups, such as their
    * last offsets; see {@link GroupRewrite#finish}. Then it makes each group assign only offsets
-   * (positions in the order of all writes) that are above both {@code highestOffset} and the
-   * offsets that the former cluster can have assigned in that group by {@code time}. Otherwise, a
-   * projection that resumes from an offset of the former cluster would skip new events.
+   * (positions in the order of all writes) that are above both {@code highestOffset} and that
+   * group's own {@linkplain #offsetBound bound} for {@code time}. Otherwise, a projection that
+   * resumes from an offset of the former cluster would skip new events.
    *
    * <p>Both steps make the same changes in every replica of a group. The method can be repeated
    * after a crash.
    *
    * @param highestOffset a bound for all groups: the maximum of the archive's offsets and of the
    *     {@link #offsetBound} that each node has reported
-   * @param time the time at which the promotion or restore was decided, which is the same on all
+   * @param time the time at which it was decided to start the new cluster, which is the same on all
    *     nodes
    */
   void finish(long highestOffset, Instant time) {

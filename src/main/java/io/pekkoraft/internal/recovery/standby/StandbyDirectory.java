@@ -28,11 +28,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the files in the data directory that one {@link Standby} node restores, either for a
- * standby (a continuous restore from the archive) or for an ordinary restore. The archive is a
- * cluster's continuous backup. A <em>promotion</em> turns a standby into a new cluster, and becomes
- * <em>void</em> if the archived cluster is reopened for writes. The <em>decision</em> of a
- * promotion or restore fixes the data and the ids with which the new cluster starts.
+ * Manages the files in one data directory into which the archive (a cluster's continuous backup) is
+ * restored for a new cluster. An ordinary <em>restore</em> stops at a fixed point in the archive. A
+ * <em>standby</em> keeps applying new writes from the archive, until a <em>promotion</em> turns it
+ * into the new cluster. The class {@link Standby} performs both kinds of work. The
+ * <em>decision</em> of a promotion or restore fixes the data and the ids with which the new cluster
+ * starts.
+ *
+ * <p>A promotion also makes the archived cluster reject writes, because only one of the two
+ * clusters may accept them. If an operator lets the archived cluster accept writes again, the
+ * promotion is <em>void</em>, and the new cluster must not be used.
+ *
+ * <p>Two kinds of data are restored. Each event group (a Raft group that stores a share of the
+ * event store's entities) has a <em>database</em>. Each Raft group that runs a state machine of the
+ * application has a <em>snapshot</em>.
  *
  * <p>Either each node restores its own directory, or a {@link LocalRestore} restores all
  * directories of the new cluster in one process. A local restore keeps the state that its
@@ -47,13 +56,14 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   unfinished-restore/standby        the note, which records the state of this class
  *   unfinished-restore/source         the id of the archived cluster
- *   unfinished-restore/current, next  the databases; see {@link StandbyReplay}
- *   unfinished-restore/snapshots-ID/  copies of the snapshots of the application's groups
+ *   unfinished-restore/current, next  the databases, and newer ones that are being loaded to
+ *                                     replace them; see {@link StandbyReplay}
+ *   unfinished-restore/snapshots-ID/  copies of the snapshots
  *   unfinished-restore/result/        the future content of the data directory
- *   unfinished-restore/rehearsal/     see {@link #rehearse}
+ *   unfinished-restore/rehearsal/     temporary files of the JVM warm-up in {@link #rehearse}
  *   unfinished-restore/coordination/  the shared state of a local restore
  *   promoted-by                       lets a later process check whether the promotion is void
- *   restored-with                     see {@link Restored}
+ *   restored-with                     the source and options of a restore; see {@link Restored}
  *   restored-from                     the archive, or the id of a local restore; written last
  * </pre>
  *
@@ -100,9 +110,11 @@ final class StandbyDirectory implements AutoCloseable {
    * @param snapshots the snapshots of the application's groups that have been copied from the
    *     archive, if any
    * @param snapshotsIn the name of the subdirectory that contains the local copies of the snapshots
-   * @param token the random value that distinguishes this directory from copies of it, of which
-   *     only one may create the first peers of the new cluster; see {@link
-   *     StandbyCoordination#mayFound}
+   * @param token a random value that is generated just before the first call of {@link #prepare},
+   *     and is empty until then. An earlier copy of the directory, such as a disk snapshot, has the
+   *     same id but generates a different token. Only the directory that first presents its token
+   *     to {@link StandbyCoordination#mayFound} may create its Raft peers, so that no peer exists
+   *     twice
    * @param isPrepared true if only renames remain to finish the directory
    * @param run the id of the {@link LocalRestore} to which the directory belongs, if any; see
    *     {@link Standby.Options#run}
@@ -467,7 +479,7 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes the last changes to the databases (see {@link StandbyData#finish}), and writes the
+   * Adapts the databases to the new cluster (see {@link StandbyData#finish}), and writes the
    * initial Raft state of this directory's peers in the new cluster into {@code result}. Only the
    * renames in {@link #adopt} and {@link #publish} then remain. {@code data} must be at exactly the
    * archive position that the decision specifies.
@@ -518,8 +530,9 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns true if this directory has started to carry out a promotion. The data may have been
-   * changed for the new cluster, so it can no longer follow the archive.
+   * Returns true if this directory has started to carry out a promotion, which begins with
+   * generating the {@link #token}. The data may have been changed for the new cluster, so it can no
+   * longer follow the archive.
    */
   boolean hasBegunToFinish() {
     return note.token().isPresent() || note.isPrepared();

@@ -16,15 +16,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes deleted data from the database files of a standby node within the deadline {@code
- * eraseWithin}, as a running node does for its replicas. A standby node continuously restores the
- * archive (the continuous backup) of a cluster. A deletion only hides data in RocksDB, and the
- * bytes remain on disk until the files are rewritten. Without this class, a standby could keep
- * personal data long after the cluster has erased it.
+ * eraseWithin}. A standby node continuously restores the archive (the continuous backup) of a
+ * cluster, whose own nodes erase their files in the same way. A deletion only hides data in
+ * RocksDB, and the bytes remain on disk until the files are rewritten. Without this class, a
+ * standby could keep personal data long after the cluster has erased it.
  *
  * <p>Each database has an <em>erasure mark</em>, which is the time of its oldest deletion whose
  * data may still be in the files. A database is rewritten when the age of that mark reaches half of
  * the deadline, or as soon as possible after a {@link #request}. A rewrite takes a long time, so it
- * runs in the background while archive segments are being applied, for one database at a time.
+ * runs in the background while the standby continues to restore. Only one database is rewritten at
+ * a time.
  *
  * <p>This class is not thread-safe.
  */

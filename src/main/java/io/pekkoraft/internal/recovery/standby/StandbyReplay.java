@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 
 /**
  * Advances the databases of one {@link Standby} node, step by step, to a <em>cut</em> of the
- * archive. The archive is the continuous backup, which consists of base backups and of segments
- * with the later writes. A cut is the state of the event store at one position in the archive. A
- * standby keeps restoring the archive until an operator <em>promotes</em> it to a new cluster that
- * replaces the archived cluster. An ordinary <em>restore</em> also uses this class. It is a standby
- * whose last cut is fixed from the start.
+ * archive. The archive is the continuous backup, which consists of base backups and of numbered
+ * segments with the later writes. A cut is the state of the event store at one position in the
+ * archive. A standby keeps restoring the archive until an operator <em>promotes</em> it to a new
+ * cluster that replaces the archived cluster. An ordinary <em>restore</em> also uses this class,
+ * and works like a standby whose last cut is fixed from the start.
  *
  * <p>The node has up to two sets of databases, each a {@link StandbyData}. Normally, a step applies
  * the next segment to the <em>current</em> data. Sometimes the archive lacks the writes that follow
@@ -169,10 +169,11 @@ final class StandbyReplay implements AutoCloseable {
         throw e;
       }
       discardIfOverdue(data);
-      // Switch only to a base backup that starts after the missing or corrupt segment, because an
-      // older base backup would need that segment too. If there is no such backup, fail this step
-      // and keep the data (unless it was discarded above). The segment may still appear, for
-      // example if this node reads a delayed replica of the archive's bucket.
+      // The segment after the data's cut (+ 1) is missing or corrupt. Switch only to a base backup
+      // that starts after that segment (+ 2 or later), because an older base backup would need the
+      // segment too. If there is no such backup, fail this step and keep the data (unless it was
+      // discarded above). The segment may still appear, for example if this node reads a delayed
+      // replica of the archive's bucket.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
     }
@@ -201,7 +202,7 @@ final class StandbyReplay implements AutoCloseable {
     Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
     // Prefer the base backup that was planned for the restore. A later base backup also leads to
     // the goal if nothing was written between the goal and that backup. However, the operator may
-    // have chosen an earlier time precisely because that later backup is corrupt.
+    // have chosen a goal before that backup precisely because the backup is corrupt.
     var base =
         route
             .flatMap(it -> tail.baseFor(goal, firstSegment, isUntried.and(it.base()::equals)))
@@ -235,9 +236,9 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Removes the records that the archived cluster has deleted from this node's database files, when
-   * the deadline for that removal approaches; see {@link StandbyErasure}. This method opens all
-   * databases, but does not access the archive.
+   * Removes deleted records from this node's database files when the deadline for that removal
+   * approaches; see {@link StandbyErasure}. This method opens all databases, but does not access
+   * the archive.
    */
   void eraseIfDue() {
     if (next.isPresent()) {
@@ -249,12 +250,15 @@ final class StandbyReplay implements AutoCloseable {
   /**
    * Performs one step in repeating a {@code ctl erase} on this node. That command has made the
    * archived cluster remove deleted records from its database files, and this node must remove them
-   * from its own files too.
+   * from its own files too. The node does not finish a promotion until it has done so.
    *
-   * <p>The node must first apply the segments that contain the deletions, and then rewrite its
-   * files. A rewrite that started earlier may leave the records in place. The next data is not
-   * rewritten for this purpose until it has become the current data, because it cannot be promoted
-   * before then.
+   * <p>The node must first apply the deletions, and then rewrite its database files without the
+   * deleted records. Only a segment after {@code segment} is known to be newer than the command.
+   * The rewrite therefore starts when the node has applied such a segment, or when {@code isFinal}
+   * is true.
+   *
+   * <p>This method requests the rewrite only for the current data, because only the current data
+   * can be promoted.
    *
    * @param segment the number of the newest archive segment at the time when {@code ctl erase} ran
    * @param isFinal true if the current data has reached the cut with which the new cluster starts

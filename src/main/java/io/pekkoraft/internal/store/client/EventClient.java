@@ -108,8 +108,8 @@ public interface EventClient {
   }
 
   /**
-   * Reads which events the projections in all event groups still have to process. The store retains
-   * these events even if they are deleted.
+   * Asks all event groups for the progress of the projections, which shows the events that they
+   * still have to process. The store retains these events even if they are deleted.
    *
    * @param mayBeStale true if a deposed leader may answer
    */

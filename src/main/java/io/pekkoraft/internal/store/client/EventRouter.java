@@ -36,13 +36,20 @@ import org.jspecify.annotations.Nullable;
  * entities of a range of Pekko's slices.
  *
  * <p>The replicated <em>placement table</em> records the nodes of an event store and where its
- * groups run. A node's Pekko Cluster is <em>unverified</em> until two checks have passed. First,
- * the node's table must have the same id as the cluster's table, or the node may have joined the
- * cluster of another event store. Second, the table must record this node, or the other nodes might
- * form a new cluster without waiting for it to stop. The router holds requests while the cluster is
- * unverified (see {@link Placement#isInUnverifiedCluster}).
+ * groups run. Once this node has that table and is a member of a Pekko Cluster, that cluster is
+ * <em>unverified</em> until two checks have passed. The router holds requests during this time (see
+ * {@link Placement#isInUnverifiedCluster}).
  *
- * <p>The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example
+ * <ul>
+ *   <li>This node's table must have the same id as the cluster's table. Otherwise, the node may
+ *       have joined the cluster of another event store.
+ *   <li>The table must record this node. Nodes that restart and cannot reach the existing Pekko
+ *       Cluster may form a new one. Before they do so, they wait until the nodes in the table must
+ *       have stopped. They would not wait for an unrecorded node, so an entity could run on that
+ *       node and in the new cluster at the same time.
+ * </ul>
+ *
+ * The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example
  * because the node is configured with the wrong number of event groups. All requests then fail with
  * the reason.
  */
@@ -131,10 +138,10 @@ public final class EventRouter implements EventClient {
    * Returns true if the clients may send requests to the event groups. This requires a committed
    * placement table, because until then nothing has confirmed the configured number of groups.
    *
-   * <p>This node's Pekko Cluster must also not be unverified. That check is repeated here because
-   * {@link #held} does not catch every request. The cluster counts as unverified only once this
-   * node has the placement table. A request that arrives earlier goes directly to its {@link
-   * WriterClient}, and waits there until this method returns true.
+   * <p>This method also returns false while the Pekko Cluster is unverified, because {@link #held}
+   * does not catch every request. A request that arrives before this node has the placement table
+   * is not held. It goes directly to its {@link WriterClient}, and waits there until this method
+   * returns true.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

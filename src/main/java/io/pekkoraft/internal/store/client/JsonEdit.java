@@ -14,9 +14,9 @@ import java.util.Base64;
  * used when an operator replaces the payload of an event.
  *
  * <p>JSON carries less information than the payload. It shows the double 2.5 in the same way as the
- * decimal 2.5, and it shows bytes as a string. In addition, jq 1.6 rounds every number that passes
- * through it to a double. The edited JSON is therefore used only for the values that have changed,
- * and all other values are taken from the stored tree.
+ * decimal 2.5, and it shows bytes as a string. In addition, the operator may edit the JSON with the
+ * tool jq, whose version 1.6 rounds every number to a double. The edited JSON is therefore used
+ * only for the values that have changed, and all other values are taken from the stored tree.
  */
 public final class JsonEdit {
   private static final int DIGITS_OF_DOUBLE = 17;

@@ -33,7 +33,7 @@ public final class ListAttempt {
 
   /**
    * The positions of the requests that have an outcome. Only the first outcome of a request counts,
-   * because a part of the reply may arrive twice, or may race with the timeout.
+   * because the writer's answer to a request may arrive twice, or may race with the timeout.
    */
   private final BitSet answered = new BitSet();
 
@@ -93,8 +93,9 @@ public final class ListAttempt {
   }
 
   /**
-   * Fails all requests that have no outcome yet. A timeout is converted to {@code OutcomeUnknown},
-   * because the requests may have taken effect.
+   * Records {@code failure} as the outcome of all requests that have no outcome yet. As in {@link
+   * #answer}, the requests are sent again if the failure allows a retry. A timeout is converted to
+   * {@code OutcomeUnknown}, because the requests may have taken effect.
    */
   public void failRest(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);

@@ -33,14 +33,15 @@ import org.apache.pekko.util.ByteString;
  */
 record MultipartCall(Function<byte[], CompletionStage<byte[]>> link, Executor executor) {
   /**
-   * The maximum size of one part, in bytes. It is larger than the usual pages of events, so that
-   * they need only one message, and smaller than the lowest allowed {@code max-frame-size}.
+   * The maximum size of one part, in bytes. It is large enough that a typical reply with a page of
+   * events needs only one message, and is smaller than the lowest allowed {@code max-frame-size}.
    */
   static final int PART_BYTES = 384 << 10;
 
   /**
-   * The first byte of the messages of the multipart protocol. No message of {@link ListFormat}
-   * starts with this byte.
+   * The first byte of the messages of the multipart protocol. The requests and replies themselves
+   * are encoded by {@link ListFormat} and never start with this byte, so the receiver can tell the
+   * two kinds of messages apart.
    */
   static final int MARK = 127;
 

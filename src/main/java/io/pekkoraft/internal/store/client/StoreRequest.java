@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  * its result is delivered. It holds the deadline and the caller's callback, and remembers the
  * failures of earlier attempts.
  *
- * <p>The object is owned by the {@link WriterClient} of its event group (the Raft group that stores
- * the requested data), except while it is in flight as part of a {@link ListAttempt}.
+ * <p>This class is not thread-safe, so an instance has one owner at a time. While the request waits
+ * to be sent, the owner is the {@link WriterClient} of its event group (the Raft group that stores
+ * the requested data). The client sends several requests at once, and a {@link ListAttempt}
+ * represents one such attempt. The attempt owns its requests while they are in flight, and returns
+ * those that must be retried to the client.
  */
 public final class StoreRequest<R> implements WriterClient.Message {
   /**
@@ -103,10 +106,11 @@ public final class StoreRequest<R> implements WriterClient.Message {
    * <p>First, if the sending node has been evicted (forced to leave the cluster), the writer
    * rejects the request without checking whether an earlier attempt was stored.
    *
-   * <p>Second, a deletion or a repair (a change that a tool makes to an entity's stored data)
-   * stores nothing that identifies its request, so a retry can conflict with later writes. For
-   * example, a cleanup deletes a cart, the reply is lost, and the customer saves a new cart. The
-   * second attempt of the deletion then fails with a conflict.
+   * <p>Second, some requests store nothing that identifies the request, so a retry can conflict
+   * with later writes. This concerns {@code Fenced} requests, such as deletions and an operator's
+   * replacement of an event, and {@code Undelete}, which restores a deleted entity. For example, a
+   * cleanup deletes a cart, the reply is lost, and the customer saves a new cart. The second
+   * attempt of the deletion then fails with a conflict.
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {

@@ -107,8 +107,9 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
             context ->
                 Behaviors.withTimers(
                     timers -> new WriterClient(context, timers, setup, transport, groups)));
-    // Resume after an exception. If the exception has dropped a request, the fallback timeout of
-    // the EventRouter still completes that request.
+    // Resume after an exception. If the exception has dropped a request, its caller does not wait
+    // forever, because the EventRouter, which passes the requests to this actor, has its own
+    // timeout.
     return ResumeOnFailure.around(Message.class, started);
   }
 

@@ -72,11 +72,11 @@ public final class PluginSections {
   }
 
   /**
-   * Returns true if an identical section also exists at {@code path} without one or more of its
-   * leading keys. This happens after {@code getConfig("shop").withFallback(all)}, which leaves each
-   * section in the configuration both with and without the prefix {@code shop}. The section with
-   * the longer path is then skipped at startup, but it is still checked if a plugin is started
-   * under that path.
+   * Returns true if an identical section exists at a suffix of {@code path}, such as {@code
+   * journal} for the path {@code shop.journal}. This happens after {@code
+   * getConfig("shop").withFallback(all)}, which leaves each section in the configuration both with
+   * and without the prefix {@code shop}. The section with the longer path is then skipped at
+   * startup, but it is still checked if a plugin is started under that path.
    */
   private boolean isLifted(String path, ConfigObject section) {
     var keys = ConfigUtil.splitPath(path);

@@ -48,7 +48,7 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Creates the store for a plugin from the configuration section and the configuration path that
+   * Creates an instance for a plugin from the configuration section and the configuration path that
    * Pekko passes to the plugin's constructor.
    */
   public static PluginStore of(ClassicActorSystemProvider system, Config section, String path) {
@@ -56,7 +56,7 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Creates the store for the plugin with the given id, for use by a tool that works on that
+   * Creates an instance for the plugin with the given id, for use by a tool that works on that
    * plugin's data.
    *
    * @throws IllegalArgumentException if {@code pluginId} is not the id of one of this library's
@@ -71,7 +71,7 @@ public final class PluginStore implements ApplicationValues {
     return of(system, config.getConfig(pluginId), pluginId);
   }
 
-  /** Creates the store for the default journal, {@code pekko-raft.persistence.journal}. */
+  /** Creates an instance for the default journal, {@code pekko-raft.persistence.journal}. */
   public static PluginStore get(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();
     return of(system, config.getConfig(PluginSections.JOURNAL), PluginSections.JOURNAL);
@@ -82,9 +82,11 @@ public final class PluginStore implements ApplicationValues {
    * tenants in the same event store. Callers must qualify persistence ids, entity types and tags
    * with this namespace before they use them in requests.
    *
-   * @throws IllegalArgumentException if the plugin's section was passed to Pekko at run time and
-   *     has no valid namespace. The error is thrown here and not in the plugin's constructor,
-   *     because a plugin that fails to start would never reply to the persistent actors that use it
+   * @throws IllegalArgumentException if the plugin's section has no valid namespace. This happens
+   *     for a section that the application has passed to Pekko at run time, instead of defining it
+   *     in the actor system's configuration. The error is thrown here and not in the plugin's
+   *     constructor, because a plugin that fails to start would never reply to the persistent
+   *     actors that use it
    */
   public Namespace namespace() {
     return namespace.get();

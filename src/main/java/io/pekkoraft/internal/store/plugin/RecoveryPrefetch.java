@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A page must not be outdated. It is therefore used only for a recovery that started before the
  * page was requested, and only if this node's journal has not completed a write for the persistence
- * id since then. Dropping a page is always safe, because the journal then reads from the store.
- * This class is thread-safe.
+ * id since that request. Dropping a page is always safe, because the journal then reads from the
+ * store. This class is thread-safe.
  */
 public final class RecoveryPrefetch {
   /**

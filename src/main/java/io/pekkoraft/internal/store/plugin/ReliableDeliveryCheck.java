@@ -16,9 +16,12 @@ import java.util.List;
  * consumer confirms the newest message, the queue then removes the older messages as well.
  *
  * <p>A producer must therefore stop instead of retrying a write. If it is allowed only one attempt,
- * it stops when its request timeout expires. It can also lose a message if it keeps running after
- * the journal has failed a write, so the request timeout must expire before the journal's timeout.
- * The restarted producer then delivers all stored messages.
+ * it stops when its request timeout expires. The application then has to start a new producer,
+ * which delivers all stored messages.
+ *
+ * <p>A producer can also lose a message if it keeps running after the journal has failed a write.
+ * Its request timeout must therefore be shorter than the journal's timeout, so that the producer
+ * stops first.
  */
 public final class ReliableDeliveryCheck {
   public static final List<String> QUEUES =

@@ -37,10 +37,12 @@ public final class SequenceGaps {
 
   /**
    * The gap of each individual actor, by persistence id and writer UUID. This map takes precedence
-   * over {@link #gaps}, which has one gap for each persistence id. If a second actor with the same
-   * id writes events into a gap, the gap is removed only from {@link #gaps}. The first actor's next
-   * write then still expects the last stored number from before the gap. That write fails, as it
-   * should, because the first actor has not seen the second actor's events.
+   * over {@link #gaps}, which has one gap for each persistence id.
+   *
+   * <p>The difference matters if two actors use the same id. Suppose that event 5 of actor A is
+   * rejected, and actor B then stores its own event 5. That removes the gap from {@link #gaps}, but
+   * not from this map. A's write of event 6 therefore still expects 4. The write fails, as it
+   * should, because A has not seen B's event.
    */
   private final Map<Writer, Gap> gapsOfWriters = latest();
 

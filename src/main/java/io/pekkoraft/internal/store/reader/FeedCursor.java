@@ -129,13 +129,11 @@ final class FeedCursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    // A deposed writer may return events that have since been deleted. That normally does not
-    // matter to a projection, which receives deleted events anyway until it has processed them.
-    // There is one exception: a new projection must not receive the events of an entity that an
-    // operator had deleted as a whole before the projection first started. The offset removedTo is
-    // the store's last offset at that time, or 0 if the projection ignores no entities. Below that
-    // offset, the cursor must not read from a deposed writer, which may not know of such a
-    // deletion.
+    // A deposed writer may return events that have since been deleted. That is normally harmless
+    // for a projection, because projections also receive deleted events. But a new projection must
+    // ignore the entities that an operator had deleted as a whole up to the offset removedTo (0 if
+    // it ignores none). A deposed writer may not know of those deletions, so a query that starts
+    // below removedTo must not read from such a writer.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -144,10 +142,10 @@ final class FeedCursor {
   }
 
   /**
-   * Records a write at {@code offset} that may have added entries to the feed. Call this method
-   * before the group's watermark is advanced. This method moves a cursor that is up to date ahead
-   * to the group's current watermark. If the watermark already covered the new write, the cursor
-   * would move past that write without reading it.
+   * Records a write at {@code offset} that may have added entries to the feed. If the cursor has
+   * read all earlier entries, this method also advances {@link #readTo} to the group's watermark.
+   * It must therefore be called before the watermark is advanced to cover the new write. Otherwise
+   * the cursor would skip that write.
    */
   void changedUpTo(long offset) {
     keepsUp = !isBehind();
@@ -156,10 +154,12 @@ final class FeedCursor {
   }
 
   /**
-   * Makes the cursor fetch up to {@code lastOffset}, which the caller has read linearizably. This
-   * prevents stale reads: a writer that has not reached this offset must confirm its leadership
-   * before it answers such a fetch, and a deposed writer cannot do so. The check is needed because
-   * an idle writer may not notice for a long time that it has been deposed.
+   * Makes the cursor fetch up to {@code lastOffset}, the group's last offset, which the caller has
+   * read linearizably. An idle writer may not notice for a long time that it has been deposed, and
+   * this method prevents stale reads from such a writer. A writer that has reached {@code
+   * lastOffset} knows all deletions that were acknowledged before the query started. Any other
+   * writer must confirm its leadership before it answers the fetch, which a deposed writer cannot
+   * do.
    */
   void requireWritesUpTo(long lastOffset) {
     changedUpTo(lastOffset);
@@ -179,8 +179,8 @@ final class FeedCursor {
   }
 
   /**
-   * Returns the offset up to which this cursor will deliver no further entry. The reader can
-   * deliver the entries of its other cursors up to this offset.
+   * Returns an offset that is lower than that of every entry that this cursor has yet to deliver.
+   * The reader can deliver the entries of its other cursors up to this offset.
    */
   long bound() {
     return hasEntry() ? buffer.getFirst().offset() - 1 : completeTo();
@@ -357,18 +357,20 @@ final class FeedCursor {
   }
 
   /**
-   * Returns the subscription to this cursor's feed for a watch that waits for writes above the
-   * offset {@code after}.
+   * Returns this cursor's <em>subscription</em> for a watch that waits for writes above the offset
+   * {@code after}. The subscription names the feed, and may request a page of new entries as part
+   * of the reply to the watch.
    *
-   * <p>The requested page starts at that offset and not at {@link #readTo}, because the cursor's
+   * <p>The requested page starts at {@code after} and not at {@link #readTo}, because the cursor's
    * own fetch of the earlier entries may still be in flight. The group rejects the request if it
-   * has lost the write at that offset, for example in a restore from a backup. If the group still
+   * has lost the write at {@code after}, for example in a restore from a backup. If the group still
    * has that write, it also has all earlier writes, so the request need not include {@link
    * #lastDelivered}.
    */
   FeedSubscription subscriptionAfter(long after) {
-    // Request half of the allowed size. The writer keeps adding the pages of subscriptions to a
-    // reply while the reply is below this size, so a reply can be up to twice as large.
+    // Request only half of maxPageBytes, so that the whole reply stays at about maxPageBytes. The
+    // writer adds this page if the other pages in the reply total less than maxBytes, and this page
+    // can add another maxBytes.
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(
@@ -414,8 +416,9 @@ final class FeedCursor {
     // Reject the page if its writer did not know of the write at changedTo. That writer may be
     // deposed, and may be missing a deletion that this cursor must see.
     var isRecent = page.end() >= changedTo;
-    // The group has confirmed only that it has not lost the writes up to the start of the page (see
-    // subscriptionAfter), so the cursor must not have delivered a later offset.
+    // By sending the page, the group has confirmed that it has not lost the writes up to `after`
+    // (see subscriptionAfter). If the cursor has delivered a later entry, it must fetch the page
+    // itself, so that the group checks lastDelivered.
     var isSameHistory = lastDelivered <= after;
     var isUsable =
         skipsNothing && repeatsNothing && isRecent && isSameHistory && !reader.hasEnded();

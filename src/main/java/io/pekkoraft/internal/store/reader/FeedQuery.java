@@ -18,10 +18,11 @@ import java.util.List;
  *     an event can have two tags
  * @param numbers the sequence numbers to read. Used only for the feed of a single persistence id
  * @param after the offset after which the reader starts (exclusive)
- * @param seen an offset that the consumer has received earlier and that the reader validates, or 0.
- *     The reader fails if the offset comes from another cluster or belongs to a write that this
- *     store has lost, for example in a restore from a backup. An offset that a migration imported
- *     from another journal is always accepted
+ * @param seen the offset to validate, or 0 for no validation. It is set if the consumer resumes
+ *     from an offset that it has received earlier, and does not affect where the reader starts. The
+ *     reader fails if the offset comes from another cluster or belongs to a write that this store
+ *     has lost, for example in a restore from a backup. An offset that a migration imported from
+ *     another journal is always accepted
  * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
  *     false if the reader completes after the entries that already exist
  */

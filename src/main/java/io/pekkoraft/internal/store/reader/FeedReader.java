@@ -97,16 +97,21 @@ public final class FeedReader {
   private volatile long behindSinceMillis = CAUGHT_UP;
 
   /**
-   * The callback for a gap, which occurs when deleted events were removed from the store before a
-   * projection read them. Empty if this reader does not belong to a projection. See {@link
+   * The callback for a gap. Deleted events at first stay in the database, where a projection can
+   * still read them. A gap occurs if they are physically removed before the projection has read
+   * them. Empty if this reader does not belong to a projection. See {@link
    * NodeReaders#openForProjection}.
    */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
   /**
-   * For each feed, an offset. The reader omits the events of an entity if an operator deleted the
-   * whole entity at or before that offset. The map is empty unless the reader belongs to a
-   * projection. See {@link NodeReaders#openForProjection}.
+   * For each feed, the store's last offset at the time when the projection first started to read
+   * the feed. If an operator had deleted a whole entity by then, the reader omits the entity's
+   * events. Deleted events disappear from the database only gradually, so the projection could
+   * otherwise receive the entity's last events without its first ones.
+   *
+   * <p>The map is empty unless the reader belongs to a projection. See {@link
+   * NodeReaders#openForProjection}.
    */
   private final Map<Feed, Long> removedTo;
 

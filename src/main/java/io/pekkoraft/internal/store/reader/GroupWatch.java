@@ -150,10 +150,10 @@ final class GroupWatch {
   }
 
   /**
-   * Lets the consumer of each live reader decide whether the reader pauses (see {@link
-   * ReadPacing}). A consumer pauses its reader in order to read the new entries of that period
-   * together afterward, instead of causing a request for each write. Such a pause is unrelated to
-   * {@link #PAUSE}.
+   * Asks the consumer of each live query, such as a projection, whether the query's reader should
+   * pause (see {@link ReadPacing}). The entries that are written during the pause are read together
+   * afterward, instead of causing a request for each write. Such a pause is unrelated to {@link
+   * #PAUSE}.
    *
    * <p>The readers whose feeds have not changed are included. One watch serves all live readers, so
    * pausing saves requests only if all of them pause.
@@ -311,10 +311,9 @@ final class GroupWatch {
     }
     for (var reader : woken) {
       if (refilled.contains(reader)) {
-        // Both calls let the reader deliver its entries, but wake() does nothing if the reader's
-        // consumer is not waiting. This reader has received a page, which uses memory. Only
-        // advance() always makes the ReadBudget check its memory limit and drop buffers if
-        // necessary.
+        // This reader has received a page, so the node's memory limit for buffered entries must be
+        // checked. advance() delivers entries and then has the ReadBudget enforce that limit.
+        // wake() would skip the check if the query's consumer is not waiting for entries.
         reader.advance();
       } else {
         reader.wake();

@@ -104,8 +104,8 @@ public final class NodeReaders {
    * Opens a reader. The caller must close the reader.
    *
    * @param isListed true if the reader appears in {@link #running}, and therefore in the node's
-   *     status. Pass false for an operator's search, because the status would report the age of the
-   *     events being searched as lag
+   *     status. Pass false for an operator command that searches the stored events, because the
+   *     status would report the age of those events as the reader's lag
    */
   public FeedReader open(FeedQuery query, boolean isListed) {
     return start(new FeedReader(this, query, isListed, Map.of(), Optional.empty()));
@@ -119,10 +119,10 @@ public final class NodeReaders {
    * reader has found a <em>gap</em>.
    *
    * @param removedTo lets the projection ignore the entities that an operator deleted before the
-   *     projection started. For each feed (such as one tag) that the query reads, the value is the
-   *     store's last offset at that start. If an operator deleted a whole entity at or before this
-   *     offset, the reader omits the entity's events, and reports no gap for them. No entity is
-   *     ignored in a feed that is not in the map
+   *     projection first read a feed (such as one tag). It maps each feed to the store's last
+   *     offset at that time. If an operator deleted a whole entity at or before this offset, the
+   *     reader omits the entity's events, and reports no gap for them. No entity is ignored in a
+   *     feed that is not in the map
    * @param onGap called when the reader finds a gap. The reader delivers no further entry until the
    *     returned stage completes, and fails if the stage fails. The callback must not block
    */

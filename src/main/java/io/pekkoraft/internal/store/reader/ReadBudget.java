@@ -78,9 +78,10 @@ final class ReadBudget {
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    // The budget can still be exceeded when holders is empty. One response to the node's long poll
-    // for new writes fills the buffers of several readers, and some of them may not be in holders
-    // yet. The excess is temporary, because each of these readers calls this method next.
+    // The budget can still be exceeded when holders is empty. The node polls the event store for
+    // new writes on behalf of all its readers. One response can fill the buffers of several
+    // readers, and some of them may not be in holders yet. The excess is temporary, because each of
+    // these readers calls this method next.
     while (bufferedBytes > maxBufferedBytes && !holders.isEmpty()) {
       evict(holders.iterator().next());
     }

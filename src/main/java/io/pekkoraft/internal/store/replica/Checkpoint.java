@@ -16,8 +16,8 @@ import java.util.Optional;
  * database, both to copy a replica to another node and to make a backup.
  *
  * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. First, a
- * file's name does not identify its content: the replica can later have a different file with the
- * same name. Second, RocksDB opens a table file without noticing a flipped bit.
+ * file's name does not identify its content: two checkpoints can have different files with the same
+ * name. Second, RocksDB opens a table file without noticing a flipped bit.
  *
  * @param group the name of the Raft group to which the replica belongs
  * @param peer the peer whose replica holds the checkpoint

@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
  * <p>A replica normally records a pending erasure inside its database (see {@link ErasureMark}).
  * That record is lost when the database is removed, replaced by a copy from another node, or moved
  * to the {@link Quarantine}, which holds damaged databases. However, the database's data can remain
- * in the Raft write-ahead log, in {@link Checkpoint}s or in the quarantine, and it stays there even
- * if the group later deletes that data. The same holds for the files that have been received for an
- * {@link UnfinishedCopy}. In each of these cases this class therefore creates a <em>marker
+ * in the Raft write-ahead log, in {@link Checkpoint}s or in the quarantine, and later deletions by
+ * the Raft group do not remove it from there. The same holds for the files that have been received
+ * for an {@link UnfinishedCopy}. In each of these cases this class therefore creates a <em>marker
  * file</em>, which stays until an erasure pass (one run of the erasure over all files of the node)
  * has completed.
  *
@@ -33,9 +33,11 @@ import java.util.regex.Pattern;
  *
  * <ol>
  *   <li>The earlier of two times, in milliseconds since 1970: the creation of the file, and the
- *       database's oldest deletion that has not been erased, if any.
- *   <li>The later of these two times. A time in the future shows that a clock was wrong or not
- *       trusted.
+ *       time that the database recorded for its oldest deletion that has not been erased, if any.
+ *   <li>The later of these two times, which is normally the creation of the file. However, the
+ *       recorded time of a deletion can be in the future, for example if a clock was ahead. This
+ *       value then shows that the real age of the deletion is unknown, so that the erasure starts
+ *       early.
  *   <li>Whether the database may not have applied all deletions of its group.
  * </ol>
  *

@@ -17,9 +17,9 @@ import java.util.Optional;
 final class ErasureMark {
   /**
    * The placeholder for the time of a deletion whose timestamp was not trusted (not confirmed by a
-   * majority of the nodes). The value is in the far future. The erasure treats it like any other
-   * time in the future, such as a timestamp from a clock that was ahead: the age of the deletion is
-   * unknown, so the erasure does not wait for the usual deadline.
+   * majority of the nodes). If the mark is in the future, for example because a clock was ahead,
+   * the age of the deletion is unknown, so the erasure starts without waiting for the usual
+   * deadline. This placeholder is in the far future in order to have the same effect.
    */
   private static final Instant UNKNOWN = Instant.ofEpochMilli(Long.MAX_VALUE);
 
@@ -74,10 +74,10 @@ final class ErasureMark {
   }
 
   /**
-   * Returns the time at which a batch was written, according to its first write marker (the record
-   * that ends one write in a batch and holds the write's time). This time can be long ago if the
-   * batch is replayed after a restart. Returns {@link #UNKNOWN} if the marker's time is not
-   * trusted, and the current time if the batch has no write marker.
+   * Returns the time at which a batch was written, according to its first write marker. A batch can
+   * contain several writes, and a write marker records the end and the time of one of them. The
+   * result can be long ago if the batch is replayed after a restart. Returns {@link #UNKNOWN} if
+   * the marker's time is not trusted, and the current time if the batch has no write marker.
    */
   private Instant timeOf(Mutations batch) {
     return batch.writeMarkers().stream()

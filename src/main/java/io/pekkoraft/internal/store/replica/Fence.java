@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The in-memory Raft state of an event group (a Raft group that stores a share of the entities),
- * which decides which batches the group accepts.
+ * Decides which batches an event group (a Raft group that stores a share of the entities) accepts.
+ * This record is the in-memory state of the group's state machine.
  *
  * <p>The group's writer (an actor on the leader's node) validates requests against the stored data
  * and proposes the resulting puts and deletes as numbered batches. A batch is correct only for the

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps handles open on behalf of clients on other nodes, which refer to them by id. For example,
- * the scrub (the background check of stored data) keeps a {@link PinnedHandle} open while it
- * compares replicas.
+ * Keeps handles open on behalf of clients on other nodes, which refer to them by id. A handle is
+ * typically a read-only view of a database as of one moment. For example, the scrub (the background
+ * check of stored data) keeps a {@link PinnedHandle} open while it compares replicas.
  *
  * <p>A client may crash at any time, and an open read handle keeps deleted data on disk, which uses
  * space and delays its erasure. Each handle therefore has a lease, and is closed if it is not used

@@ -126,8 +126,9 @@ final class LiveDatabase {
   }
 
   /**
-   * Runs a task whose failure cannot lose any write. An exception therefore stops the peer only if
-   * it reports corrupt data.
+   * Runs a task whose failure cannot lose any write. An exception is thrown to the caller, unless
+   * the database has been retired. Unlike a failed read through a {@link #handle}, the exception
+   * stops the peer only if it reports corrupt data.
    *
    * @return the result of the task, or empty if the task failed and the database has been retired
    */

@@ -37,10 +37,14 @@ public final class NewStore implements AutoCloseable {
   private final ReplicaDatabase database;
 
   /**
-   * Opens or creates the database, and deletes any {@link RetainedBatches} in it.
+   * Opens or creates the database.
    *
-   * @param directory a directory that contains the files of a {@link Checkpoint}, the files of an
-   *     earlier {@code NewStore}, or no files
+   * <p>Besides its data, a running replica keeps copies of its recent writes for the archive and
+   * for the readers of its checkpoints (see {@link RetainedBatches}). A checkpoint's files may
+   * contain such copies. This constructor deletes them, which does not affect the data.
+   *
+   * @param directory a directory that contains the files of a {@link Checkpoint} (a copy of a
+   *     replica's database), the files of an earlier {@code NewStore}, or no files
    */
   public NewStore(StoreFiles files, Path directory) {
     this.files = files;
@@ -62,10 +66,12 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Returns the state with which the Raft state machine of every restored replica of a new group
-   * starts. This state, a {@link Fence}, includes the number of the last batch (an atomic set of
-   * puts and deletes) and a running hash of all batches. All restored data counts as batch 1, and
-   * the group id serves as the initial hash.
+   * Returns the initial state of the Raft state machine of a restored replica. A restore creates a
+   * new Raft group, and all replicas of that group start with this state.
+   *
+   * <p>The state, a {@link Fence}, includes the number of the last batch (an atomic set of puts and
+   * deletes) and a running hash of all batches. All restored data counts as batch 1, and the group
+   * id serves as the initial hash.
    */
   public static Fence fenceOf(GroupId group) {
     return new Fence(0, 1, group.value(), List.of());

@@ -33,8 +33,8 @@ import org.apache.pekko.actor.typed.Extension;
  * include backups, the <em>scrub</em>, which checks for corrupt data, and the <em>erasure</em>,
  * which rewrites the files so that they no longer contain the bytes of deleted data.
  *
- * <p>This class is thread-safe. It needs no lock of its own, because the replicas share only
- * memory, threads and disk space.
+ * <p>This class is thread-safe. It needs no lock of its own, because each replica has its own
+ * database and its own lock.
  */
 public final class NodeStore implements Extension, AutoCloseable {
   private static final ExtensionKey<NodeStore> ID =
@@ -235,8 +235,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Estimates the work of one full pass of the scrub, in the bytes that count toward the scrub's
-   * limit on this node's read rate. This method blocks.
+   * Estimates the cost of one full pass of the scrub, in bytes. The scrub is limited to a number of
+   * bytes per second on each node, and this cost counts toward that limit. This method blocks.
    *
    * <p>The scrub checks each local replica in two ways. First, it verifies the checksums of the
    * replica's files, which costs their size. Second, it compares the replica's data with the
@@ -307,8 +307,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Opens a read handle on the current data of a replica that also records later batches. See
-   * {@link Replica#pinAndRecord}.
+   * Opens a read handle on the current data of a replica. The handle also collects the batches that
+   * the replica stores afterward, so that the scrub can compare the replica with others as of a
+   * later batch. See {@link Replica#pinAndRecord}.
    */
   public PinnedHandle pinAndRecord(String group, PeerId peer) {
     return replica(group, peer).pinAndRecord();

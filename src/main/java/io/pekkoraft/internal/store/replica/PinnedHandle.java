@@ -151,10 +151,11 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Records a batch that the replica is storing. The batch is ignored in three cases: it was queued
-   * through a different {@link ReplicaBinding} than the one that opened this handle, as happens
-   * after a restart of the peer; it does not directly follow the last batch that this handle
-   * includes or has recorded; or {@link #MAX_RECORDED_BYTES} has been reached.
+   * Records a batch that the replica is storing. The batch is ignored in three cases: the Raft peer
+   * has restarted since this handle was opened, so that the batch comes from another {@link
+   * ReplicaBinding} (the connection of a running peer to its replica); the batch does not directly
+   * follow the last batch that this handle includes or has recorded; or {@link #MAX_RECORDED_BYTES}
+   * has been reached.
    */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source

@@ -95,7 +95,7 @@ public final class Replica implements ReplicaStore {
   private Optional<FailureLatch> openedUnder = Optional.empty();
 
   /**
-   * The pending erasure of a database that has failed. An erasure rewrites the files, within a
+   * The erasure that was pending when the database failed. An erasure rewrites the files, within a
    * deadline, so that they no longer contain deleted data. The value is kept here until the
    * database has been reopened or moved to the quarantine, so that the erasure's deadline is not
    * forgotten in the meantime.
@@ -107,11 +107,12 @@ public final class Replica implements ReplicaStore {
   /**
    * The resources that all replicas of a node share.
    *
-   * @param onDropped records that the node's files must later be cleared of deleted data, because a
-   *     database is being discarded or quarantined, or because a copy from another node is
-   *     starting. The first argument is the pending erasure of that database or copy, if any. The
-   *     second is true if the database may not have applied all deletions of its group. See {@link
-   *     DroppedReplicas#add}
+   * @param onDropped schedules an erasure of deleted data from the node's files (see {@link
+   *     DroppedReplicas#add}). It is called when a database is discarded or quarantined, and when a
+   *     copy from another node starts. The first argument is the pending erasure of that database
+   *     or copy, if any. The second is true if the database may have fallen behind its group and
+   *     missed deletions. Those deletions may be old if the node was down, so a node that has just
+   *     started then begins the erasure early
    */
   record Shared(
       StoreFiles files,
@@ -285,8 +286,8 @@ public final class Replica implements ReplicaStore {
   ReplicaBinding attach() {
     var created =
         new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
-    // Reset the batch number that readers see as stored. The database may be reopened after a
-    // failure, and then lacks the batches that had not been flushed.
+    // Reset the batch number that readers see as stored. A database that is reopened after a
+    // failure lacks the batches that had not been flushed.
     waiters.stored(0);
     binding = Optional.of(created);
     node.limits().add(name());
@@ -437,8 +438,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Returns the current database, and opens or creates it if necessary. Throws if the given run of
-   * the peer has failed, because such a run must not re-create the directory of a replica that has
-   * been removed.
+   * the peer has failed, because such a run must not re-create the directory that {@link #erase}
+   * has deleted.
    */
   private LiveDatabase openFor(ReplicaBinding source) {
     source.requireWorking();
@@ -639,9 +640,10 @@ public final class Replica implements ReplicaStore {
     return locked(
         () -> {
           binding().requireOwnGroup(checkpoint);
-          // The received files may contain data that the group deletes later, so schedule an
-          // erasure for them. A resumed copy is already scheduled: if that erasure had completed,
-          // it would have discarded the copy.
+          // Schedule an erasure, because the received files keep their data even if the group
+          // deletes that data later. A resumed copy needs no second erasure. The erasure that was
+          // scheduled when the copy began is still pending, because an erasure completes only after
+          // the copy has finished or has been discarded.
           if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
             node.onDropped()
                 .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
@@ -653,8 +655,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Returns the checkpoint that is being copied to this replica, or empty if there is no copy. The
-   * checkpoint is returned from {@link #beginCopy} until {@link #discardCopy}, even after {@link
-   * #switchToCopy}.
+   * result is present from the call of {@link #beginCopy} until the call of {@link #discardCopy},
+   * even after {@link #switchToCopy}.
    */
   public Optional<Checkpoint> unfinishedCopy() {
     return locked(
@@ -912,9 +914,10 @@ public final class Replica implements ReplicaStore {
    * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
    * keeps the old table files, so compacting would only double the disk usage.
    *
-   * @param isUrgent true to assume that keys were also deleted before the database was opened,
-   *     unless this method has compacted the database since then. If false, only the deletions
-   *     since the opening count
+   * @param isUrgent true if the disk is nearly full. The database knows only of the deletions since
+   *     it was opened, and normally only those cause a compaction. An urgent call also compacts
+   *     without any known deletion, unless this method has already compacted the database since it
+   *     was opened
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =
@@ -934,9 +937,10 @@ public final class Replica implements ReplicaStore {
    * replica after a loss of quorum. An unfinished copy is discarded, because it comes from the old
    * group and the deletions of the new group would never reach it.
    *
-   * @param hasMissedData true if the database had fewer batches than the peer's snapshot covers. In
-   *     that case the method fails if the quarantine contains a database of this replica, because
-   *     that database may hold the last copy of the missing data
+   * @param hasMissedData true if the database ended before the batch that the peer's Raft snapshot
+   *     names. The snapshot contains no data, so it cannot supply the missing batches. The method
+   *     then fails if the quarantine contains a database of this replica, because that database may
+   *     hold the last copy of the missing data
    * @return the state of the group's Raft state machine after the last stored batch, which includes
    *     the number of that batch and a running hash of all batches
    */

@@ -60,8 +60,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private volatile Optional<String> divergence = Optional.empty();
 
   /**
-   * True once the peer's log or snapshot has reached the last stored batch with the same digest,
-   * which confirms that the stored data results from the peer's log.
+   * True once the peer's log or snapshot has reached the last stored batch, and its digest at that
+   * batch equals the stored digest. This confirms that the stored data results from the peer's log.
    */
   private volatile boolean matchesLog;
 
@@ -91,7 +91,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     listener = Optional.of(peer);
     failure.onFailure(cause -> listener.ifPresent(it -> it.failed(cause)));
     // Queue an empty batch. It stores nothing, but processing it checks that the stored data
-    // belongs to this group, and wakes the waiting readers.
+    // belongs to this group, and wakes any readers that are waiting for a batch that the database
+    // already contains.
     enqueue(Fence.INITIAL, Mutations.NONE);
   }
 
@@ -357,8 +358,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Returns the reason why writes must be rejected because no quorum can be formed without a voter
-   * whose disk is nearly full, or empty if writes are allowed. See {@link
+   * Returns the reason why writes must be rejected, or empty if writes are allowed. Writes are
+   * rejected while every possible quorum includes a voter whose disk is nearly full. See {@link
    * ReplicaStore#writeRefusal}.
    */
   Optional<String> writeRefusal() {

@@ -40,8 +40,8 @@ final class ReplicaDatabase implements AutoCloseable {
   private boolean hasNewDeletions;
 
   /**
-   * True if the database may contain deleted keys from before it was opened that have not been
-   * compacted.
+   * True if keys may have been deleted before the database was opened, and no compaction has freed
+   * their space since.
    */
   private boolean hasOldDeletions = true;
 

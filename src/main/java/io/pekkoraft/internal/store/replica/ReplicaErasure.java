@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
  * so the files must be rewritten before the bytes are gone.
  *
  * <p>An instance covers the deletions that were made before {@link Replica#beginErasure} created
- * it. Only the most recent instance of a replica may be used. The methods are declared in the order
- * in which they must be called.
+ * it. Once a newer instance has been created for the same replica, this one must no longer be used.
+ * The methods are declared in the order in which they must be called.
  *
  * <p>If the database is replaced or removed in the meantime, its files are gone, and the methods
  * have nothing left to do. If the database fails, the methods throw a {@link StoreException}.

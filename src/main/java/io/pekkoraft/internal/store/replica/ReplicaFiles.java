@@ -67,7 +67,7 @@ public final class ReplicaFiles {
 
   /**
    * Verifies the checksum of a table file, if the current database still uses the file. A corrupt
-   * file stops the peer, just as if a normal read had found the corruption.
+   * file stops the replica's Raft peer, just as if a normal read had found the corruption.
    */
   public void verify(StoredFile table) {
     live.get().ifPresent(it -> it.check(engine -> engine.verify(table)));

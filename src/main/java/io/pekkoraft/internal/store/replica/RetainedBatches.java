@@ -57,8 +57,8 @@ public final class RetainedBatches {
   private long endOffset;
 
   /**
-   * A page of consecutive retained batches. Regardless of the requested size limit, a page is empty
-   * only if the next batch is not retained.
+   * A page of consecutive retained batches. If the next batch is retained, the page contains at
+   * least that batch, even if the batch exceeds the requested size limit.
    *
    * @param digest the group's running hash after the last batch of the page. For an empty page,
    *     this is the hash at the requested position
@@ -114,7 +114,7 @@ public final class RetainedBatches {
   /**
    * Retains a batch by adding it to the atomic write {@code changes}.
    *
-   * @param fence the group's {@link Fence} (its Raft state) after the batch, which provides the
+   * @param fence the state of the group's Raft state machine after the batch, which provides the
    *     batch's number and digest
    */
   void add(Fence fence, Mutations batch, StorageEngine.Changes changes) {

@@ -50,8 +50,9 @@ final class StoreLimits {
   }
 
   /**
-   * Returns the size, in bytes, of a replica's queued batches at which its peer pauses applying
-   * entries.
+   * Returns the maximum size, in bytes, of a replica's queued batches. The batches result from
+   * applying the entries of the replica's Raft log, so applying pauses while the queue has this
+   * size.
    */
   long queueBytes() {
     return Math.max(1, shareOf(environment.maxQueuedBytes()));

@@ -64,8 +64,9 @@ public record StoredReplica(
   }
 
   /**
-   * Verifies all files of the current database of each replica on a stopped node, without modifying
-   * any file.
+   * Verifies the replicas of a stopped node, without modifying any file. A replica's directory may
+   * contain several databases. This method checks all files of the live database, which is the one
+   * that the replica uses.
    *
    * @param store the {@code state} directory within the node's data directory
    * @return the records of the replicas that have stored at least one batch, keyed by {@code
@@ -76,8 +77,8 @@ public record StoredReplica(
     for (var id : ReplicaDirectory.list(files, store, Map::entry)) {
       var directory =
           new ReplicaDirectory(files, store, id.getKey(), id.getValue(), SystemClock.JDK);
-      // Skip a database directory that has neither the file CURRENT nor a table file. A process can
-      // leave such a directory if it is killed while creating the database.
+      // Skip a database directory that has neither RocksDB's file CURRENT nor a data file (.sst). A
+      // process can leave such a directory if it is killed while creating the database.
       var live = directory.live().map(directory::databasePath).filter(it -> hasData(files, it));
       if (live.isPresent()) {
         try (var engine = files.openReadOnly(live.get())) {

@@ -214,8 +214,9 @@ final class EmptyRanges {
    * merging, a growing run of tombstones would become a long chain of ranges.
    *
    * <p>The newly proven range is not included in the merge. A merged range can be skipped only by
-   * scans whose snapshot is at least as new as the proofs of all its parts. If it included the
-   * newest proof, a scan with a slightly older snapshot could no longer skip the older parts.
+   * scans whose snapshot is at least as new as the proofs of all its parts. Running scans may have
+   * snapshots that are older than the newest proof. If the newest range were merged too, these
+   * scans could no longer skip the older ranges.
    */
   private void joinPredecessors(Range newest) {
     var second = provenPredecessor(newest);

@@ -231,11 +231,11 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(KeySpace space) {
-    // The key space BATCHES holds the most recent batches of writes for readers such as the backup.
-    // For it, force a rewrite of the files in RocksDB's last level too. They still contain deleted
-    // batches if a read handle needed those batches during an earlier compaction. An ordinary
-    // compaction would not rewrite these files: the keys are ascending batch numbers, so newer
-    // files never overlap them.
+    // For the key space BATCHES, also force a rewrite of the files in RocksDB's last level. This
+    // key space holds the most recent batches of writes for readers such as the backup. The last
+    // level still contains deleted batches if a read handle needed them during an earlier
+    // compaction. An ordinary compaction would not rewrite its files: the keys are ascending batch
+    // numbers, so newer files never overlap them.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
@@ -267,8 +267,9 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * Forces RocksDB to start a new MANIFEST. The old MANIFEST may contain deleted keys, because it
-   * records the first and the last key of every table file that has existed since it was created.
+   * Forces RocksDB to start a new MANIFEST. The old MANIFEST may contain deleted keys, because a
+   * MANIFEST records the first and the last key of every table file that has existed during the
+   * MANIFEST's lifetime.
    */
   private void startNewManifest() throws RocksDBException {
     try {

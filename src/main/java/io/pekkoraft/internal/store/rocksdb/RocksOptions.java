@@ -72,8 +72,9 @@ final class RocksOptions implements AutoCloseable {
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
 
   /**
-   * The options for a compaction that also rewrites the last level. A deleted value remains in the
-   * last level if an open RocksDB snapshot still needed the value when it was last compacted.
+   * The options for a compaction that also rewrites the last level. This is needed to erase a
+   * deleted value that has remained in that level, because an open RocksDB snapshot still needed
+   * the value during an earlier compaction.
    */
   final CompactRangeOptions rewrite =
       own(new CompactRangeOptions())
@@ -180,9 +181,10 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /**
-   * Returns options that make each flush start a new MANIFEST. They are used to get rid of the old
-   * MANIFEST, which may contain deleted keys. A new MANIFEST lists all tables, so these options are
-   * too costly to keep. The caller restores {@link #usualManifest} afterward.
+   * Returns options that make each flush start a new MANIFEST. They are used to erase deleted keys
+   * from disk: the old MANIFEST records the first and last key of each table, even of tables that
+   * no longer exist. A new MANIFEST lists all current tables, so these options are too costly to
+   * keep. The caller restores {@link #usualManifest} afterward.
    */
   static MutableDBOptions shortestManifest() {
     return manifestLimit(1, 0);

@@ -20,8 +20,10 @@ import java.util.OptionalLong;
  */
 public interface StoreFiles extends AutoCloseable {
   /**
-   * Creates the event store's directory within a node's data directory, and locks it against other
-   * processes until {@link #close}. Idempotent.
+   * Creates the event store's directory, and locks it against other processes until {@link #close}.
+   * Idempotent.
+   *
+   * @param directory the event store's directory, whose parent is the node's data directory
    */
   void claim(Path directory);
 

@@ -32,8 +32,8 @@ import java.util.function.Predicate;
  * background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
  * records the highest offset among the swept events. An event's offset is its position in the order
  * of all writes. For example, if the mark for a tag has offset 80, a projection that has processed
- * that tag only up to offset 50 has a gap. A mark contains only the hash of its topic, because a
- * tag may identify a person.
+ * that tag only up to offset 50 has a gap. A mark identifies its topic by a hash instead of by
+ * name, because a tag may identify a person.
  *
  * <p>Each mark is stored under two keys. Queries use {@link Keys#sweptEvent}, which is ordered by
  * topic and offset, so that they can seek directly to the marks above their own offset. The other

@@ -33,11 +33,13 @@ import org.jspecify.annotations.Nullable;
  * and durable state). An instance decides a single request.
  *
  * <p>An entity may have more keys than one batch (one Raft command) can delete, so a deletion has
- * two phases. First, a new {@link EntityHead} hides the data immediately, and the same batch
- * deletes as many keys as fit. If keys remain, the batch also writes a <em>sweep mark</em> ({@link
- * Keys#sweepMark}). The group's writer, which is the actor that proposes the batches, then deletes
- * the remaining keys batch by batch, between other requests for the id. This second phase is the
- * <em>sweep</em>. The stored mark lets the next writer continue the sweep after a leader change.
+ * two phases. The first phase updates the id's <em>head record</em> ({@link EntityHead}), whose
+ * sequence numbers and revision determine which data readers see. This hides the data immediately,
+ * and the same batch deletes as many keys as fit. If keys remain, the batch also writes a <em>sweep
+ * mark</em> ({@link Keys#sweepMark}). The group's writer, which is the actor that proposes the
+ * batches, then deletes the remaining keys batch by batch, between other requests for the id. This
+ * second phase is the <em>sweep</em>. The stored mark lets the next writer continue the sweep after
+ * a leader change.
  *
  * <p>A sweep stops at the first event that a projection still has to process, unless the deletion
  * has reached a maximum age (see {@link DeletionHolds}). The remaining events are retained, and are
@@ -48,15 +50,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A sweep records the swept events in {@link DeletionMarks}, so that a projection can detect
  * that it has missed them. A <em>removal</em> ({@link EntityRemoval}) is a deletion of the whole
- * entity after which new projections ignore the entity. Its events are recorded in {@link
- * RemovalMarks} instead, which apply only to projections that started before the removal.
+ * entity after which new projections ignore the entity. The events that a removal deletes are
+ * recorded in {@link RemovalMarks} instead, which apply only to projections that started before the
+ * removal.
  *
  * <p>A <em>repair</em> is an administrative change of the entity's history, such as replacing an
  * event or resetting the sequence numbers. A repair raises the {@link RepairFence}, which then
  * rejects snapshots and deletions from senders that read the entity before the repair.
  *
- * <p>Keys are deleted individually, because the index keys of an event are not adjacent to the
- * event, and because range deletions slow down reads in RocksDB.
+ * <p>An event or durable state has <em>dependent keys</em>, which are deleted with it: its entries
+ * in the indexes for queries, and the pieces into which a large payload is split. Keys are deleted
+ * individually, because the index entries are not adjacent to the event, and because range
+ * deletions slow down reads in RocksDB.
  */
 final class DeletionRules {
   private final String id;
@@ -70,7 +75,11 @@ final class DeletionRules {
   /** The id's stored {@link EntityRemoval}s, followed by the one that this request adds, if any. */
   private final List<EntityRemoval> removals;
 
-  /** For each removal, the marks for those of its events that this batch sweeps. */
+  /**
+   * For each removal, a record of the removal's events that this batch sweeps. A {@link
+   * DeletionMarks} object serves only to collect this record, which {@link #writeRemovals} then
+   * stores as {@link RemovalMarks}.
+   */
   private final Map<EntityRemoval, DeletionMarks> removed = new LinkedHashMap<>();
 
   private final HeldEvents held;
@@ -144,8 +153,9 @@ final class DeletionRules {
 
   /**
    * Decides the deletion of snapshots for a {@code Prune} request. Such a request deletes either
-   * snapshots or events, provided that the data from which the entity is meant to recover still
-   * exists.
+   * snapshots or events. It also names the data from which the entity must be able to recover
+   * afterward: the first event to keep and, optionally, a snapshot to keep. {@link #prune} has
+   * already checked that this data has not been deleted.
    *
    * <p>Deleting the newest snapshot counts as a repair, because the entity will then recover from
    * different data. Deleting only older snapshots does not.
@@ -176,7 +186,7 @@ final class DeletionRules {
   }
 
   /**
-   * Decides a {@code Sweep} request, which removes the next batch of keys that earlier deletions
+   * Decides a {@code Sweep} request, which deletes the next batch of keys that earlier deletions
    * have left behind. The decision writes nothing if there is no sweep mark to clear and all
    * remaining events must be retained for projections.
    */
@@ -195,9 +205,9 @@ final class DeletionRules {
 
   /**
    * Returns the names of the projections that have not yet processed the deletion of the id's
-   * durable state. The list is empty if the state is not deleted. It is also empty if projections
-   * are no longer waited for, for example because the deletion has reached the maximum age (see
-   * {@link DeletionHolds#expiredTo}).
+   * durable state. The list is empty if the state is not deleted. It is also empty if the store no
+   * longer waits for projections to process the deletion, for example because the deletion has
+   * reached the maximum age (see {@link DeletionHolds#expiredTo}).
    */
   private List<String> readersOfTombstone() {
     return DurableStateRules.find(id, head, handle)
@@ -336,13 +346,13 @@ final class DeletionRules {
 
   /**
    * Marks the whole entity as deleted in {@link #head}, and collects the keys that this batch can
-   * delete. The index keys and payload pieces of {@code state} are included, but the caller must
-   * replace or delete the key of the durable state itself.
+   * delete. The dependent keys of {@code state} are included, but the caller must replace or delete
+   * the key of the durable state itself.
    */
   private void erase(Optional<DurableStateRules.Stored> state, boolean isRemoval) {
-    // Offer the id's index entry and the state's dependent keys first. No later sweep would find
-    // these keys, so this batch must delete them. KeysToDelete always accepts the first offer, but
-    // rejects later offers once the batch is full.
+    // Start with the id's entry in the index of all persistence ids, and with the state's dependent
+    // keys. No later sweep would find these keys, so this batch must delete them. KeysToDelete
+    // always accepts the first offer, but rejects later offers once the batch is full.
     garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(SnapshotRules.newestSequenceNr(keys, handle));
     if (isRemoval) {

@@ -79,8 +79,9 @@ final class DurableStateRules {
     }
 
     /**
-     * Returns the keys that must be deleted together with this record: its index entries and the
-     * pieces of a large payload.
+     * Returns the keys that must be deleted together with this record: the pieces of a large
+     * payload, and the entries in the indexes through which queries find states by entity type and
+     * by tag.
      */
     List<byte[]> dependentKeys(String persistenceId) {
       var keys = new ArrayList<>(indexKeys(persistenceId));

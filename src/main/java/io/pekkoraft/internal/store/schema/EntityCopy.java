@@ -106,9 +106,9 @@ public final class EntityCopy {
    * Returns the request that restores the entity from this copy: all its events, its newest
    * snapshot and its durable state.
    *
-   * @param tombstone the sequence number of the entity's deletion in the event store into which the
-   *     entity is restored, or 0 if there is none. In this store, deleting a whole entity uses up a
-   *     sequence number, as an event does
+   * @param tombstone the sequence number at which the entity was deleted in the target event store,
+   *     or 0 if there is no such deletion. Deleting a whole entity uses up a sequence number, as an
+   *     event does
    * @throws SequenceConflict if the snapshot is ahead of the stored events, which means that the
    *     entity keeps its events in another journal
    */

@@ -18,7 +18,7 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  * <p>A deletion of the <em>whole entity</em> deletes all its events and snapshots. It also deletes
  * the durable state, unless the request asks to keep that state.
  *
- * <p>Invariant: {@code sweptTo, erasedAt <= deletedTo <= highest}.
+ * <p>Invariant: {@code max(sweptTo, erasedAt) <= deletedTo <= highest}.
  *
  * @param highest the highest sequence number that has been used
  * @param deletedTo the events up to this sequence number are deleted
@@ -56,9 +56,10 @@ public record EntityHead(
   /**
    * Works like {@link #read}, but throws a {@link MissingData} error if the id has no head record
    * although it has a durable state or an event with sequence number 1. Such an id would otherwise
-   * be treated as new, and its next write would overwrite the data. An event of an unfinished write
-   * (see {@link StagedKeys}) does not count. The check uses only point lookups, which RocksDB's
-   * Bloom filters make cheap.
+   * be treated as new, and its next write would overwrite the data. The event does not count if the
+   * id has an unfinished large write, because such a write stores its events in several steps and
+   * the head record only in the last step (see {@link StagedKeys}). The check uses only point
+   * lookups, which RocksDB's Bloom filters make cheap.
    */
   static EntityHead require(ReadHandle handle, String persistenceId) {
     var head = read(handle, persistenceId);

@@ -17,11 +17,13 @@ import java.util.TreeMap;
  * such as replacing an event. Unlike normal reads, the inspection tolerates missing records, so
  * that a damaged entity can still be deleted.
  *
- * <p>The inspection reads the requested events from the newest to the oldest. {@code expected} is
- * the sequence number that should come next, and {@code lastGap} is the highest expected number
- * that was missing. An offset is a position in the order of all writes. {@code lastOffsets} holds
- * the entity's highest offset for each {@link FeedTopic} (what a query selects, such as a tag),
- * keyed by the topic's hash.
+ * <p>The inspection reads the requested events from the newest to the oldest. The field {@code
+ * expected} is the sequence number that should come next, and {@code lastGap} is the highest
+ * expected number that was missing.
+ *
+ * <p>The field {@code lastOffsets} holds the entity's highest offset (position in the order of all
+ * writes) for each {@link FeedTopic}, keyed by the topic's hash. A topic is what a query selects,
+ * such as a tag.
  */
 final class EntityInspection {
   /**

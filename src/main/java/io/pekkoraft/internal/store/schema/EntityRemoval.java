@@ -14,20 +14,22 @@ import java.util.Optional;
  * <em>sweep</em> drops them from the database later. The record is stored until all the entity's
  * events have been swept.
  *
- * <p>Deleted events are not swept at once if a projection has yet to process them. However, a
- * projection that starts after a removal must not receive any of the entity's events. Suppose that
- * events 1 to 3 of a customer have been swept, while events 4 and 5 are still retained for a slow
- * projection. A new projection would then build its rows from the last two events alone. {@link
- * FeedScan} therefore hides the events from every projection that first started after the removal.
- * For this comparison, a projection records the offset of the store's latest write when it first
- * starts. A projection that started before the removal still needs the events. If they are swept
- * before it has processed them, it learns of the loss through {@link RemovalMarks}.
+ * <p>If a projection has yet to process deleted events, their sweep is postponed for a limited
+ * time. However, a projection that starts after a removal must not receive any of the entity's
+ * events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5 are still
+ * retained for a slow projection. A new projection would then compute its result from the last two
+ * events alone. {@link FeedScan} therefore hides the events from every projection that first
+ * started after the removal. For this comparison, a projection records the offset of the store's
+ * latest write when it first starts.
+ *
+ * <p>A projection that started before the removal still needs the events. If they are swept before
+ * it has processed them, it learns of the loss through {@link RemovalMarks}.
  *
  * @param after the events up to this sequence number had already been deleted before the removal,
  *     for example by Pekko's retention after a snapshot. They are recorded in ordinary {@link
  *     DeletionMarks}
- * @param tombstone the sequence number that the removal has consumed, which is above those of all
- *     the entity's events
+ * @param tombstone the sequence number of the removal itself. A removal takes a sequence number as
+ *     an event does, and this number is above those of all the entity's events
  * @param at the offset of the write that removed the entity, which is the write's position in the
  *     order of all writes, or {@link #UNWRITTEN}
  */

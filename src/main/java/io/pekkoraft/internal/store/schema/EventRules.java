@@ -163,11 +163,14 @@ final class EventRules {
   }
 
   /**
-   * Returns an upper bound for the size of the mutations that store an event. The payload's bytes
-   * are not counted. A large payload is stored in pieces under separate keys (see {@link Blob}).
-   * For each piece, the bound includes the size of the mutation that deletes it, because a single
-   * batch must be able to delete the event together with its pieces. Numbers that are not known yet
-   * are measured as -1, which has the longest encoding.
+   * Returns an upper bound for the size of the mutations that store an event's record and its index
+   * entries. Numbers that are not known yet are measured as -1, which has the longest encoding.
+   *
+   * <p>A small payload is part of the record, so its bytes are counted. The bytes of a large
+   * payload are not counted, because they are stored in pieces under separate keys (see {@link
+   * Blob}), which may be written in other batches. For each piece, the bound includes only the size
+   * of the mutation that deletes it, because a single batch must be able to delete the event
+   * together with its pieces.
    */
   private static int maxBytes(String id, Keys keys, EventRecord event) {
     var pieces = Blob.piecesOf(event.payload());

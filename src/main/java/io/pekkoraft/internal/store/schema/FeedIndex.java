@@ -5,8 +5,8 @@ import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.store.RecordOutput;
 
 /**
- * The indexes from which queries read the entries of an event group in order. An event group is a
- * Raft group that stores a share of the event store's entities.
+ * The indexes from which queries read the events, durable states and persistence ids of an event
+ * group in order. An event group is a Raft group that stores a share of the event store's entities.
  *
  * <p>An index key consists of the kind of index, a <em>name</em> such as a tag or an entity type,
  * and an offset. The value refers to the event or durable state. Each event and each change of a

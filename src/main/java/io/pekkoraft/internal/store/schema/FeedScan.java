@@ -267,9 +267,9 @@ final class FeedScan {
    *   <li>The event is deleted, and the reader is not a projection. A projection still receives
    *       deleted events until they are swept, so that it does not miss them if it lags behind.
    *   <li>The event's whole entity was deleted by a <em>removal</em>, such as the command {@code
-   *       delete-entity}, before the reading projection started. The projection might otherwise see
-   *       only the part of the entity's events that has not been swept yet (see {@link
-   *       EntityRemoval}).
+   *       delete-entity}, before the reading projection started. Some of the entity's events may
+   *       already have been swept, and the projection must not build its state from the remaining
+   *       events alone (see {@link EntityRemoval}).
    * </ul>
    */
   private boolean isHidden(Reference reference) {
@@ -280,10 +280,10 @@ final class FeedScan {
 
   private boolean isOfIgnoredEntity(Reference reference) {
     if (reference.offset() > request.removedTo()) {
-      // removedTo is the store's last offset at the time when the projection started, or 0. The
-      // reader ignores only the entities whose removal is at or below this offset. A removal has a
-      // higher offset than its entity's events, so an event above removedTo cannot belong to such
-      // an entity.
+      // removedTo is the store's last offset at the time when the projection started, or 0 if the
+      // reader ignores no entity. The reader ignores only the entities whose removal is at or below
+      // this offset. A removal has a higher offset than its entity's events, so an event above
+      // removedTo cannot belong to such an entity.
       return false;
     }
     var ofId =
@@ -348,9 +348,9 @@ final class FeedScan {
       return Optional.of(
           Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
-    // A missing record means that data was lost. That is an error only if the event is neither
-    // hidden nor deleted. If such an event is deleted, its index entries stay behind, because the
-    // sweep needs the record to find them.
+    // A missing record means that data was lost, which is an error unless the event is hidden or
+    // deleted. Deleting the damaged event does not get rid of its index entries: the sweep derives
+    // their keys from the record, so it leaves them behind if the record is missing.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }

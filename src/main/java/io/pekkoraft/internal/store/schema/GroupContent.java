@@ -35,10 +35,13 @@ import java.util.function.ObjLongConsumer;
  * (their positions in the order of all writes). This class therefore also provides the {@linkplain
  * OffsetGaps offset gaps}, which are the ranges of offsets from which no query may resume, and the
  * {@linkplain DeletionMarks deletion marks}. A deletion mark records the highest offset of the
- * swept events for a slice and a <em>topic</em>, such as a tag or an entity type.
+ * swept events for a slice and a <em>topic</em>, such as a tag or an entity type. A projection
+ * whose offset is below the mark has missed events.
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) deletes an entity as a whole. Each removal has its
- * own {@linkplain RemovalMarks removal marks}, which also record the offset of the removal.
+ * own {@linkplain RemovalMarks removal marks}. These are like deletion marks, but additionally
+ * record the offset of the removal, because a projection that starts after the removal ignores the
+ * entity.
  */
 public record GroupContent(ReadHandle handle) {
   /**
@@ -122,9 +125,9 @@ public record GroupContent(ReadHandle handle) {
 
   /**
    * Visits one {@linkplain DeletionMarks deletion mark} for each slice and topic in which events
-   * have been deleted. This includes the summary marks (see {@link #marksOfUnswept}), but not the
-   * {@link #removalMarks}. Deleted events that still have keys are treated as if they had been
-   * swept, because {@link #events} omits them.
+   * have been deleted. This includes the summary marks, which cover all removed entities of a slice
+   * together (see {@link #marksOfUnswept}), but not the {@link #removalMarks}. Deleted events that
+   * still have keys are treated as if they had been swept, because {@link #events} omits them.
    */
   public void deletionMarks(Consumer<DeletionMark> visitor) {
     var due = new TreeMap<byte[], DeletionMark>(Arrays::compareUnsigned);
@@ -209,8 +212,8 @@ public record GroupContent(ReadHandle handle) {
    * keys.
    *
    * <p>A sweep records the events of a removed entity twice. It writes removal marks, which belong
-   * to that one removal. It also raises a <em>summary mark</em> for each topic, which is a deletion
-   * mark that all removals in the slice share (see {@link RemovalMarks#summaryOf}).
+   * to that one removal. It also raises a <em>summary mark</em> for each topic. A summary mark is a
+   * deletion mark that all removals in the slice share (see {@link RemovalMarks#summaryOf}).
    *
    * @param removal if present, the result contains the removal marks of this removal. If empty, the
    *     result contains the deletion marks, including the summary marks

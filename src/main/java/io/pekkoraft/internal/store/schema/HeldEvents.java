@@ -22,11 +22,12 @@ import java.util.stream.IntStream;
  * retained forever: once a deletion has reached a certain age, it <em>expires</em>, and its events
  * are swept in any case (see {@link DeletionHolds}).
  *
- * <p>Each deletion is recorded with its own offset (its position in the order of all writes), which
- * determines when it expires. A single offset for the id would not work for an entity that deletes
- * events regularly while a projection is always slightly behind. The id would always have some
- * retained events, so it would keep the offset of its first deletion. When that deletion expired,
- * the projection would lose events that had only just been deleted.
+ * <p>Each deletion is recorded with its own offset (its position in the order of all writes). An
+ * offset contains a time, from which the age of the deletion is computed. A single offset for the
+ * id would not work for an entity that deletes events regularly while a projection is always
+ * slightly behind. The id would always have some retained events, so it would keep the offset of
+ * its first deletion. When that deletion expired, the projection would lose events that had only
+ * just been deleted.
  */
 public record HeldEvents(List<Step> steps) {
   static final HeldEvents NONE = new HeldEvents(List.of());
@@ -45,8 +46,8 @@ public record HeldEvents(List<Step> steps) {
    *
    * @param deletion the offset of the oldest deletion of these events
    * @param events the number of these events, estimated from their sequence numbers
-   * @param isKept true if the first of these events must be retained, so that a sweep would not
-   *     remove any event. It is false once the deletion has expired, even if there are {@code
+   * @param isKept true if the first of these events must be retained. A sweep would then remove
+   *     none of them. The value is false once the deletion has expired, even if there are {@code
    *     holders}
    * @param holders the names of the projections that have not yet processed the first of these
    *     events

@@ -14,13 +14,16 @@ import org.jspecify.annotations.Nullable;
  * consists of the kind of index, the length of the name, the name, and an offset, so the entries of
  * one name are adjacent. The result may include names whose entries have all been deleted.
  *
- * <p>A query for all events needs this list for every page. The obvious method is to seek to the
- * first entry of each name, but the entries of a name may start with millions of deleted keys,
- * which RocksDB would have to skip one by one until they are compacted. This class instead gives up
- * on a long run of deleted keys. A scan does not report the key at which it has given up, so the
- * class finds the name in that key by bisection: it runs <em>probes</em> with different upper
- * bounds, and observes which of them reach their bound. A probe is a scan that gives up after a few
- * deleted keys.
+ * <p>A query for all events needs this list for every page. The obvious method is to read the first
+ * entry of a name, and then to seek past all entries of that name. But the entries of a name may
+ * start with millions of deleted keys, which RocksDB would have to skip one by one until they are
+ * compacted. This class therefore gives up on a long run of deleted keys. It takes the name from
+ * one of these keys instead, which is enough to seek past the name.
+ *
+ * <p>A scan does not report deleted keys, so the class finds that name by bisection. It runs
+ * <em>probes</em>, which are scans that give up after a few deleted keys, with different upper
+ * bounds. A probe reaches its bound only if the bound is before the key at which the probes give
+ * up.
  */
 final class IndexNames {
   private static final int MAX_SKIPPED_BY_PROBE = 8;
@@ -90,8 +93,9 @@ final class IndexNames {
   }
 
   /**
-   * Extends {@code prefix} bit by bit to {@code length} bytes, and returns the highest such key
-   * that a probe reaches without giving up or finding an entry.
+   * Extends {@code prefix} bit by bit to {@code length} bytes. Returns the highest key of that
+   * length and prefix that a probe can have as its upper bound without giving up or finding an
+   * entry.
    */
   private byte[] extend(byte[] prefix, int length) {
     var key = Arrays.copyOf(prefix, length);

@@ -27,9 +27,10 @@ import java.util.zip.CRC32C;
  * are called <em>marks</em>.
  *
  * <p><b>Entities, projections and queries.</b> A large payload is stored in pieces: "blob" is a
- * number that identifies the payload, and "piece" is the number of the piece. The letters E, T, D,
- * C and I each stand for one {@link FeedIndex}, whose "name" is, for example, a tag or an entity
- * type.
+ * number that identifies the payload, and "piece" is the number of the piece. Each {@link
+ * FeedIndex} has its own letter: E and T index events by entity type and by tag, D and C do the
+ * same for durable states, and I indexes the persistence ids. The "name" in an index entry is, for
+ * example, the entity type or the tag.
  *
  * <pre>
  * h slice id              the head record, with the id's sequence numbers: see {@link EntityHead}
@@ -46,14 +47,18 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p><b>Deletions.</b> A deletion at first only hides data, and a background <em>sweep</em> drops
- * its keys later. A <em>removal</em> is a deletion of a whole entity, after which new projections
- * ignore the entity. The field "removal" is the offset of that deletion, and "tombstone" is the
- * sequence number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a tag.
- * The marks with a topic let a projection detect that events were swept before it processed them.
+ * its keys later. The sweep <em>holds</em> (keeps) deleted events that a projection has not
+ * processed yet, but only until their deletion reaches a certain age. To determine that age, the
+ * hold mark lists the id's deletions whose events are not swept yet, each with its offset.
+ *
+ * <p>A <em>removal</em> is a deletion of a whole entity, after which new projections ignore the
+ * entity. The field "removal" is the offset of that deletion, and "tombstone" is the sequence
+ * number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a tag. The marks
+ * with a topic let a projection detect that events were swept before it processed them.
  *
  * <pre>
  * g slice id              sweep mark: the id has deleted data that must still be swept
- * k slice id              hold mark: the id's deletions of unswept events: see {@link HeldEvents}
+ * k slice id              hold mark: when the unswept events were deleted: see {@link HeldEvents}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
  * X topic offset slice    the same mark, in the order in which projections look it up
  * q slice id tombstone    a removal whose events are not all swept: see {@link EntityRemoval}
@@ -61,18 +66,19 @@ import java.util.zip.CRC32C;
  * a slice age             a signal to the replicas: see below and {@link EarlierDeletion}
  * </pre>
  *
- * <p>The key {@code a} is never stored. A batch of writes contains a delete of this key only to
- * tell the replicas that the data which the batch sweeps was deleted "age" milliseconds ago. The
- * deadline for erasing that data from the files counts from that time.
+ * <p>The key {@code a} is never stored. The replicas must erase the bytes of deleted data from
+ * their files within a deadline that counts from the deletion, not from the sweep. A batch of
+ * writes that sweeps data can therefore contain a delete of this key, which only tells the replicas
+ * that the data was deleted "age" milliseconds ago.
  *
  * <p><b>Repairs.</b> A repair is an operator's change to an entity's history, such as replacing the
- * payload of an event. An undeletion writes a deleted entity again, from the backup archive. The
- * field "checksum" is a checksum of the id.
+ * payload of an event. An undeletion writes a deleted entity again, from the backup archive, and
+ * gives its events new offsets. The field "checksum" is a checksum of the id.
  *
  * <pre>
  * o slice checksum        the offset of the id's last repair: see {@link RepairFence}
- * y slice id              the offset of the id's last replacement: see {@link ReplacementRules}
- * z slice offset          the range of offsets, up to this one, of an {@link Undeletion}'s events
+ * y slice id              the offset of its last payload replacement: see {@link ReplacementRules}
+ * z slice offset          the offset range of an {@link Undeletion}'s events; it ends at "offset"
  * </pre>
  *
  * <p><b>Offsets from which no query may resume.</b> A <em>gap</em> is a range of offsets whose
@@ -81,16 +87,20 @@ import java.util.zip.CRC32C;
  * their offsets and gaps, from another store. The number "gapSet" identifies the list of gaps that
  * an import has copied, so that the gaps of an earlier import can be ignored.
  *
+ * <p>If a clock was ahead, a discarded write may have an offset that the group has not reached yet.
+ * A query that resumes from that offset is rejected because the offset is too high. The key {@code
+ * r} records the rejection, so that it still applies after new writes have passed the offset.
+ *
  * <pre>
  * l ~offset firstSlice    a gap that starts after the offset: see {@link OffsetGaps}
- * r slice offset          a query could not resume from the offset, which must stay rejected
+ * r slice offset          an offset from which a query was not allowed to resume
  * i slice                 the last imported offset and the gapSet: see {@link HistoryImport}
  * i slice gapSet offset   an imported gap that ends at the offset
  * </pre>
  *
- * <p><b>The group as a whole.</b> When the number of groups changes, a new group may receive such
- * keys from several old groups. Each "key" is therefore stored under the number of its old "group"
- * until the keys are merged.
+ * <p><b>The group as a whole.</b> When the number of groups changes, a new group may receive the
+ * same key, such as {@code n}, from several old groups. Until these copies are merged, each is
+ * stored under {@code m}, followed by the number of its old "group" and the original "key".
  *
  * <pre>
  * n                       the last offset that the group has assigned

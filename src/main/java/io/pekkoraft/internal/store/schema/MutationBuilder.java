@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the mutations (puts and deletes) of one request, and assigns offsets to the request's
  * writes. An offset is the position of a write in the order of all writes to the event store. The
- * group's writer, which is the actor that proposes writes to Raft, creates a builder for each
- * request and passes it to the {@link RequestDecision}.
+ * group's writer is the actor that proposes writes to Raft. Each time it executes a request, it
+ * creates a builder and passes it to the {@link RequestDecision}.
  *
- * <p>The mutations of one request are called a <em>change</em>. A change may be larger than a Raft
+ * <p>The mutations in one builder are called a <em>change</em>. A change may be larger than a Raft
  * command, so {@link #finish} divides it into <em>steps</em>, each of which is written atomically.
  * The earlier steps contain only keys that readers cannot see yet (see {@link StagedKeys}), and the
  * last step makes the whole change visible. For example, the pieces of a large snapshot are written
@@ -138,7 +138,7 @@ public final class MutationBuilder {
 
   /**
    * Returns the head record that this change writes for the request's persistence id, or empty if
-   * the change does not write the head record.
+   * the change does not write that record. The head record holds the id's sequence numbers.
    */
   public Optional<EntityHead> head() {
     return head;

@@ -26,21 +26,20 @@ import java.util.Optional;
  *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one
  *       writer and the first write of the next. (The writer is the actor on the leader's node that
  *       assigns a group's offsets.) Every new writer records such a gap, whether or not writes were
- *       discarded. The gap after a restore is therefore recorded by the first writer of the
- *       restored group.
+ *       discarded. For example, if a restored group ends at offset 500 and its next write gets
+ *       offset 900, a query that resumes from offset 620 is rejected.
  *   <li>The offset has been rejected before. If the clock was ahead, the offsets of discarded
  *       writes may lie in the future, beyond the gap. Such an offset is at first rejected because
- *       it is above the group's last offset. The group's new writes will pass it later, so the
- *       rejection has to be stored.
+ *       it is above the group's last offset. It would look valid once new writes have received
+ *       higher offsets, so the rejection has to be stored.
  * </ul>
- *
- * For example, if a restored group ends at offset 500 and its next write gets offset 900, a query
- * that resumes from offset 620 is rejected.
  *
  * <p>A slice may begin with an <em>imported history</em>: writes that were copied, with their
  * offsets, from another journal or event store (see {@link HistoryImport}). That history may have
- * gaps of its own. The offsets that are {@linkplain Offsets#reservedAfter left unused} after its
- * end also count as a gap.
+ * gaps of its own. The source of the import may also have kept running, and a projection may have
+ * stored one of its later offsets. If the imported offsets are derived from the clock, this store
+ * therefore leaves the offsets of the following 30 days unused (see {@link Offsets#reservedAfter}).
+ * This unused range also counts as a gap.
  */
 public final class OffsetGaps {
   private OffsetGaps() {}
@@ -109,9 +108,9 @@ public final class OffsetGaps {
    * the gaps of the import. Any later offset is checked against the gaps that the writers have
    * recorded.
    *
-   * <p>The writers' gaps are stored with the latest first, and the gaps of one slice do not
-   * overlap. Only the first gap of the slice that starts below the offset therefore has to be
-   * checked.
+   * <p>The gaps of one slice do not overlap, so the only gap that can contain the offset is the
+   * latest one that starts below it. The writers' gaps are stored with the latest first, so the
+   * scan stops at the first match.
    */
   static boolean contain(ReadHandle handle, long offset) {
     var slice = Offsets.sliceOf(offset);

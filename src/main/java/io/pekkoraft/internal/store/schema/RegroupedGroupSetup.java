@@ -59,9 +59,9 @@ final class RegroupedGroupSetup {
      *
      * <p>If the old group's last offset is lower than {@code end}, the range between the two is an
      * additional gap. The old group rejected a query that resumed above its last offset, because
-     * such an offset may belong to a write that a restore has discarded. The new group's last
-     * offset is higher, so it needs the gap to keep rejecting these offsets for the old group's
-     * slices.
+     * such an offset may belong to a write that was lost when the group was restored from a backup.
+     * The new group's last offset is higher, so it needs the gap to keep rejecting these offsets
+     * for the old group's slices.
      */
     Stream<Gap> gapsUpTo(long end) {
       return Stream.concat(
@@ -138,14 +138,17 @@ final class RegroupedGroupSetup {
   }
 
   /**
-   * Returns an upper bound for the offsets that the old groups can have assigned by the given time,
-   * except for offsets that follow the clock. An offset is normally derived from the time of its
-   * write, so the caller must take the higher of the result and the offset that corresponds to
-   * {@code nowMicros}.
+   * Returns the offset above which a cluster that is restored from a backup must start, so that it
+   * does not reuse offsets of the old groups. The old groups belong to the cluster from which the
+   * backup was taken. That cluster may have kept writing until {@code nowMicros}.
    *
-   * <p>The result covers the offsets that the old groups have stored. It also covers a group whose
-   * offsets have been ahead of the actual time since a clock fault: the result assumes that this
-   * group has kept writing with the same lead until the given time (see {@link TimeMark#boundAt}).
+   * <p>The result covers the offsets in the backup. Offsets are normally derived from the time of
+   * their write, so the caller covers the later writes by taking the higher of the result and the
+   * offset that corresponds to {@code nowMicros}.
+   *
+   * <p>After a clock fault, however, a group's offsets may stay ahead of the actual time. If the
+   * backup shows such a lead, the result also covers the offsets that the group would reach by
+   * {@code nowMicros} with the same lead (see {@link TimeMark#boundAt}).
    *
    * @param nowMicros the time in microseconds since 1970
    */

@@ -90,10 +90,10 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
             partsWith(key, parts).forEach(part -> part.delete(key));
           }
         });
-    // A new group must erase the bytes of deleted data from its files within a deadline. It counts
-    // the deadline from a write marker, which records the time of a write. The changes may contain
-    // several writes, each with its own marker. Copy the first marker into each non-empty part. No
-    // deletion is older than that marker, so no deadline is extended.
+    // Copy the first write marker into each non-empty part. A write marker records the time of a
+    // write. The new group counts from that time the deadline by which it must erase deleted data
+    // from its files. If the changes contain several writes, the first marker is the oldest, so
+    // using it extends no deadline.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
@@ -113,11 +113,15 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   }
 
   /**
-   * Returns an upper bound for the offsets that the old groups can have assigned by {@code
-   * nowMicros}, for the new group that {@code handle} reads. Offsets are normally derived from the
-   * clock, and the result covers only the offsets that are stored or that run ahead of the clock.
-   * The caller must therefore take the maximum of the result and the offset that corresponds to
-   * {@code nowMicros}. See {@link RegroupedGroupSetup#offsetBound}.
+   * Returns a bound for the offsets of the old groups, for the new group that {@code handle} reads.
+   * A restored cluster must start above the old groups' offsets, so that it does not reuse them.
+   *
+   * <p>The result covers the offsets in the backup. However, the cluster from which the backup was
+   * taken may have kept writing until {@code nowMicros}. Offsets are normally derived from the
+   * clock, so the caller must cover those later writes by taking the maximum of the result and the
+   * offset that corresponds to {@code nowMicros}. If the backup shows that a group's offsets were
+   * ahead of the actual time after a clock fault, the result also covers the offsets that this
+   * group can have reached by {@code nowMicros}.
    *
    * <p>The value is computed from the keys that were set aside, so it is available before {@link
    * #finish} has been called.

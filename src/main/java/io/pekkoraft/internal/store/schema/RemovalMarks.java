@@ -22,11 +22,13 @@ import java.util.function.Predicate;
  * entity were dropped before it processed them (a <em>gap</em>).
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity in such a way that
- * projections that start later ignore the entity. A <em>sweep</em> then drops the keys of the
- * entity's events. There is one removal mark for each removal and each {@link FeedTopic} (what a
- * query selects, such as a tag). It holds two offsets, which are positions in the order of all
- * writes: the offset of the removal, and the offset of the topic's last swept event. A projection
- * has a gap if it started before the removal and has not processed that event.
+ * projections that start later ignore the entity. In this class, a projection <em>starts</em> when
+ * it first begins to read a tag or an entity type, so a restart does not count. A <em>sweep</em>
+ * then drops the keys of the entity's events. There is one removal mark for each removal and each
+ * {@link FeedTopic} (what a query selects, such as a tag). The mark identifies its topic by a hash.
+ * It holds two offsets, which are positions in the order of all writes: the offset of the removal,
+ * and the offset of the topic's last swept event. A projection has a gap if it started before the
+ * removal and has not processed that event.
  *
  * <p>Events that are deleted without a removal get a <em>deletion mark</em> instead ({@link
  * DeletionMarks}). For each slice and topic, all entities share one deletion mark, which holds the
@@ -96,10 +98,13 @@ final class RemovalMarks {
    * the requested range of offsets had events with the requested tag and also events with one of
    * the other tags.
    *
-   * <p>A projection asks this if it started to read the other tags at the beginning of the range,
-   * and starts to read the requested tag at its end. It would receive the events of such an entity
-   * under the other tags, but not under the requested tag, which is a gap. So that no gap goes
-   * unnoticed, the result is also true if the search would need more than {@link #MAX_READS} reads.
+   * <p>A projection asks this if it starts to read the requested tag later than the other tags. The
+   * range covers the time between these two starts. For each tag, the projection ignores the
+   * entities that were removed before it started to read that tag. It would therefore receive the
+   * events of such an entity under the other tags, but not under the requested tag, which is a gap.
+   *
+   * <p>So that no gap goes unnoticed, the result is also true if the search would need more than
+   * {@link #MAX_READS} reads.
    */
   static boolean findShared(FindSharedRemoval request, ReadHandle handle) {
     var search = new SharedRemovalSearch(request, handle);

@@ -82,10 +82,10 @@ public final class RequestRules {
    * both the memory that it holds and the time for which it occupies its thread.
    *
    * @param isOnlyGroup true if the event store has only this group. Deleted events are hidden at
-   *     once, but their keys are kept while a projection still has to process them. With a single
+   *     once, but stay in the database while a projection still has to process them. With a single
    *     group, the read handle shows the progress of all projections, so a deletion can immediately
-   *     remove the keys that they no longer need. With several groups, a background task removes
-   *     the keys later
+   *     remove the events that no projection needs. With several groups, a background task removes
+   *     the events later
    * @param reservations returns, for the index of a request, the callback that reserves memory
    *     before that request reads a large value; see {@link ReadHandle#reserve}
    */
@@ -233,11 +233,12 @@ public final class RequestRules {
         if (request instanceof Sweep) {
           return withoutHead(projections.sweep(projection.get(), handle));
         }
-        // Reject all other entity requests for the persistence id that stands for a projection.
-        // Both entities and projections mark a pending sweep (the background removal of deleted
-        // keys) with a key that is derived from the id. An entity deletion with this id would
-        // remove the projection's mark, and the keys of the projection's deleted rows would then
-        // never be removed.
+        // A projection can keep its offsets and the rows of its read model in the event store,
+        // under a reserved persistence id. The only entity request that is allowed for this id is a
+        // sweep, which removes deleted keys in the background. Both entities and projections mark a
+        // pending sweep with a key that is derived from the id. An entity deletion with this id
+        // would remove the projection's mark, and the projection's deleted rows would then never be
+        // swept.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
       var head = EntityHead.require(handle, id);

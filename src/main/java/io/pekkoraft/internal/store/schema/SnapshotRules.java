@@ -142,11 +142,10 @@ final class SnapshotRules {
   }
 
   /**
-   * Prepares the deletion of the snapshots that match the request's criteria. Deleted events are
-   * hidden at once by the id's head record ({@link EntityHead}), but these snapshots stay visible
-   * until their keys are gone. One execution of the request deletes only a limited amount of data
-   * (see {@link KeysToDelete}). The request is therefore repeated until all the keys have been
-   * deleted, and only then is the reply sent.
+   * Prepares the deletion of the snapshots that match the request's criteria. These snapshots stay
+   * visible until their keys are gone. One execution of the request deletes only a limited amount
+   * of data (see {@link KeysToDelete}). The request is therefore repeated until all the keys have
+   * been deleted, and only then is the reply sent.
    */
   static RequestDecision<Done> delete(DeleteSnapshots request, ReadHandle handle) {
     var garbage = new KeysToDelete();

@@ -83,8 +83,13 @@ public final class StagedKeys {
   }
 
   /**
-   * Stages a blob that holds mutations which are to be applied later. Each element of {@code
-   * contents} is encoded and stored as the value of one piece.
+   * Stages a blob that serves as a redo log. Each element of {@code contents} is encoded and stored
+   * as the value of one piece.
+   *
+   * <p>This change only stores these mutations, and does not apply them. After the change has
+   * committed, the caller reads the pieces and applies their mutations in further Raft commands. A
+   * caller needs this for mutations that overwrite visible keys, because such keys cannot be
+   * staged.
    */
   public void addPieces(Blob blob, List<Mutations> contents) {
     blobs.add(blob);

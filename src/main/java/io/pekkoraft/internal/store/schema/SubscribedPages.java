@@ -46,7 +46,8 @@ public final class SubscribedPages {
    *
    * @param progress the reply to the watch, which has one update for each subscription, in the same
    *     order
-   * @param handle a read handle that includes the last batch of writes reported by {@code progress}
+   * @param handle a consistent view of the group's data that includes the last batch of writes
+   *     reported by {@code progress}
    */
   public static GroupProgress addTo(
       GroupProgress progress, List<FeedSubscription> subscriptions, ReadHandle handle) {

@@ -26,16 +26,17 @@ import java.util.Optional;
  *
  * <p>The {@link ClusterClock} provides two times. The <em>cluster time</em> is the time that a
  * majority of the nodes confirms, and is used for the timestamps of writes. The <em>baseline
- * time</em> is normally the same, but follows a sudden jump of the clocks only after a delay. The
- * bias is measured against the baseline time. A <em>baseline</em> is a period in which the baseline
- * time runs without a jump. A new baseline starts when the whole cluster starts, and when the
- * baseline time follows a jump.
+ * time</em> is normally the same, but follows a sudden jump of the clocks only after a delay.
+ * Offsets are generated from the baseline time, so that a brief jump does not push them ahead. The
+ * bias is measured against the baseline time too. A <em>baseline</em> is a period in which the
+ * baseline time runs without a jump. A new baseline starts when the whole cluster starts, and when
+ * the baseline time follows a jump.
  *
  * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When a
  * new write has a different bias, jump or baseline, the group's writer closes the mark and opens
- * another. With correct clocks, only the baseline changes, so that happens once after each start of
- * the whole cluster. A closed mark is valid in any group, so a {@link Regrouping} copies the marks
- * along with the events.
+ * another. With correct clocks, only the baseline changes, so a group opens one mark after each
+ * start of the whole cluster. A restore into a different number of groups ({@link Regrouping}) does
+ * not change the offsets, so it copies the marks along with the events.
  *
  * @param first the first offset of the range
  * @param last the last offset of the range, or {@link #OPEN}
@@ -44,10 +45,12 @@ import java.util.Optional;
  *     early, but not too late
  * @param jump the number of microseconds by which the cluster time of the writes is ahead of the
  *     baseline time, rounded up. It is 0 unless the cluster time had jumped and the baseline time
- *     had not followed yet. A search needs this value because either of the two times may be the
- *     correct one
+ *     had not followed yet. The jump may have been a fault or a correction, so either time may be
+ *     the true time of the writes. A search uses the later of the two, unless that time is in the
+ *     future
  * @param baselineStart the time at which the baseline of the writes started, which identifies that
- *     baseline; see {@link ClusterClock.Moment#baselineStart}
+ *     baseline; see {@link ClusterClock.Moment#baselineStart}. If the clocks were wrong during this
+ *     mark, a search treats its writes as made at the start of the next baseline
  */
 public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;
@@ -65,13 +68,15 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-    // HybridClock generates the offsets from the time plus a multiple of BIAS_STEP_MICROS. That
-    // multiple is normally 0. After a clock fault has pushed the offsets ahead, it lets them keep
-    // advancing with the time. If the bias is close to such a multiple, the bias therefore stays
-    // constant. Otherwise the offsets are further ahead than intended and cannot go back, so they
-    // barely advance, and the bias shrinks as the time catches up.
+    // A new offset contains the later of two times: the time in the highest offset so far, and the
+    // baseline time plus a whole number of steps of 20 s. The number of steps is 0 unless a clock
+    // fault has pushed the offsets ahead. While the second time is the later one, the offsets
+    // advance with the time, and the bias stays close to whole steps. Otherwise the offsets barely
+    // advance, and the bias shrinks. For example, a bias of 3607 s shrinks to 3600 s within 7 s,
+    // and then stays there.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
-    // Add margins, so that a new mark also fits the following writes.
+    // Add margins, so that a new mark also fits the following writes. A shrinking bias may fall by
+    // another 2 s, and the jump may grow by a quarter of a second.
     var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
     var newJump = jump == 0 ? 0 : jump + SECOND / 4;
     return current
@@ -157,9 +162,9 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
    * reuse the offsets of writes that the restore has discarded.
    *
    * @param micros the time in microseconds since 1970
-   * @return the bound, or 0 if the bias is below {@link Offsets#BIAS_STEP_MICROS}. Such a small
-   *     bias disappears as the time catches up with the offsets, so the time itself is a sufficient
-   *     bound
+   * @return the bound, or 0 if the bias is below {@link Offsets#BIAS_STEP_MICROS} (20 s). Only
+   *     whole steps of 20 s persist in a bias. A smaller bias disappears as the time catches up
+   *     with the offsets, so the time itself is a sufficient bound
    */
   public long boundAt(long micros) {
     return bias < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + bias + PRECISION_MICROS);

@@ -106,7 +106,8 @@ final class TimeSearch {
               && reached <= nextBaseline
               && nextBaseline != Long.MAX_VALUE;
       // Treat a mark in the future as wrong only if the requested time is not in the future too. If
-      // both appear to be in the future, request.presentMicros() may be too early instead.
+      // both appear to be in the future, the clock that supplied the current time
+      // (request.presentMicros()) may be behind, and the mark may be correct.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
         // The times in this mark are wrong. It is only known that its writes precede the next
         // baseline, so select either all of them or none.
@@ -158,7 +159,8 @@ final class TimeSearch {
   private void add(TimeMark mark, long after) {
     var start = Math.max(after, mark.first() - 1);
     if (start < mark.last()) {
-      // Extend the range back to the previous range if possible. There is no write between two
+      // If this mark is selected from its beginning, and the earlier marks were selected up to
+      // their end, extend the range back to the previous range. There is no write between two
       // marks, so one range may span both marks, which keeps the reply small.
       var continues = after < mark.first() && foundTo == visitedTo;
       ranges.add(new Range(continues ? Math.min(start, foundTo) : start, mark.last()));

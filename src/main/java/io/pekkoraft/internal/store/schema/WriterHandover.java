@@ -33,9 +33,9 @@ import java.util.Optional;
  * @param unswept the persistence ids whose deleted data is hidden from readers, but still has keys
  *     that can be removed now. The new writer starts a {@link Sweep} for each id to remove these
  *     keys
- * @param holdsEvents whether the group still stores any deleted events. Such events are kept for a
- *     limited time if a projection has not processed them yet (see {@link HeldEvents}), so the new
- *     writer must check later whether it can remove them
+ * @param holdsEvents whether the group still stores any deleted events, including those that cannot
+ *     be removed yet. Deleted events are kept for a limited time if a projection has not processed
+ *     them (see {@link HeldEvents}), so the new writer must check later whether it can remove them
  * @param fenced the nodes that have been evicted from the cluster, and whose requests the group
  *     therefore rejects
  * @param timeMark the newest record of how the group's offsets map to times, if there is one
@@ -52,6 +52,7 @@ public record WriterHandover(
   /**
    * The maximum number of bytes that the final write marker and {@link #putLastOffset} add to a
    * batch. A write marker marks the end of one write in a batch, and records its offsets and time.
+   * The last offset takes 1 byte for its key and up to 10 bytes for its value.
    */
   public static final int LAST_OFFSET_BYTES = Mutations.WriteMarker.BYTES + Mutations.OVERHEAD + 11;
 

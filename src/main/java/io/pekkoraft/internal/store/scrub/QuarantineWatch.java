@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * space is short, the healthy quorum alone is sufficient.
  *
  * <p>A database that is <em>outvoted</em> has valid checksums, but its data differs from the
- * majority. Its data may still be the correct version, so it is kept until an operator or an
- * erasure allows its deletion. An erasure removes the bytes of deleted data from all files of the
- * node, and the quarantined files may contain such data.
+ * majority. Its data may still be the correct version, so this job does not delete it while it is
+ * marked as outvoted. An operator can remove that mark. An erasure (the job that removes the bytes
+ * of deleted data from all files of the node) removes the mark too, because the quarantined files
+ * may contain deleted data.
  */
 final class QuarantineWatch implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -82,7 +83,7 @@ final class QuarantineWatch implements BackgroundJob {
   private final ScrubStatus status;
   private final Function<String, CompletionStage<Recovery>> recoveryOfGroup;
 
-  /** The names of the quarantine entries whose replicas have been re-created on this node. */
+  /** The names of the quarantined databases whose replicas have been re-created on this node. */
   private final Set<String> refilled = new TreeSet<>();
 
   /** True if the last step found that the quarantine is empty and that no replica has stopped. */

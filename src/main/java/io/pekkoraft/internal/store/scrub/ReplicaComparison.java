@@ -29,9 +29,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the data of this node's replicas with the replicas on other nodes for the {@link Scrub},
- * and answers the corresponding requests from those nodes. The comparison finds wrong data that has
- * valid checksums.
+ * Compares the data of this node's replicas with the replicas on other nodes, and answers the
+ * corresponding requests from those nodes. The comparison finds wrong data that has valid
+ * checksums. It is part of the {@link Scrub}, which periodically reads all data of a node to find
+ * corruption.
  *
  * <p>One call of {@link #compare} covers one <em>span</em>, which is a range of keys of limited
  * size. The protocol has two requests. {@link Pin} makes another replica open ("pin") a read

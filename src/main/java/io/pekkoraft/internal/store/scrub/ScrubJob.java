@@ -48,10 +48,10 @@ final class ScrubJob implements BackgroundJob {
 
     /**
      * Compares the replicas that have recently been copied from another node with the other
-     * replicas of their groups. In such a comparison, the majority decides which data is correct. A
-     * copy would repeat any corruption of its source, so it does not count toward a majority until
-     * a comparison has confirmed its data. This task provides the confirmation without waiting for
-     * the next pass.
+     * replicas of their groups. When replicas differ, the majority decides which data is correct. A
+     * copied replica would repeat any corruption of its source, so it does not count toward that
+     * majority at first. It counts once a comparison has confirmed its data. This task runs that
+     * comparison without waiting for the next pass.
      */
     COPIES,
 

@@ -137,11 +137,12 @@ final class ScrubPosition {
   }
 
   /**
-   * Saves the position to its file. The key at which a comparison continues may belong to data that
-   * has since been deleted, so the file stores the last existing key before that key instead.
+   * Saves the position to its file.
    *
    * <p>The bytes of deleted data must be erased from all of the node's files, including this one.
-   * The node achieves that by making the scrub save its position again.
+   * The key at which a comparison continues may belong to data that has since been deleted, so the
+   * file stores the last existing key before that key instead. To erase a deleted key from this
+   * file, the node makes the scrub save its position again.
    */
   void save(Pass pass) {
     var existing = new TreeMap<String, KeyPlace>();

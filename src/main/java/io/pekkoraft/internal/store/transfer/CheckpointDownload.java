@@ -186,8 +186,8 @@ final class CheckpointDownload {
   }
 
   /**
-   * Returns true if this download is trying to make progress, but has been failing for so long that
-   * other downloads may run.
+   * Returns true if this download has the turn, but has been failing for so long that other
+   * downloads may run too.
    */
   boolean isStalled() {
     return state.hasTurn() && problem().isPresent();
@@ -493,12 +493,12 @@ final class CheckpointDownload {
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      // Without a request, this download has only accessed the local disk, so that disk has failed.
-      // The local peer reports such a failure itself.
+      // The local peer has not requested the download yet, so only the local disk was accessed, and
+      // that disk has failed. The local peer reports such a failure itself.
       return Next.after(DownloadTimeout.MIN);
     }
-    // If a request has timed out, date the failure back, because the source has already been
-    // unresponsive for at least the minimum reply timeout.
+    // If a request to the source has timed out, date the failure back, because the source has
+    // already been unresponsive for at least the minimum reply timeout.
     var isSilent = ExceptionCauses.unwrapped(cause) instanceof TimeoutException;
     reportFailure(
         ExceptionCauses.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));

@@ -72,9 +72,9 @@ final class CheckpointHolder {
       return earlier.get();
     }
     var created = replica.createCheckpoint(request.purpose());
-    // Start with the short lease, even if the reader is a node that copies the replica. Its later
-    // requests obtain a longer lease. If the reply to this request is lost, no reader will ever
-    // close the new checkpoint, and only the expiry of the lease deletes it.
+    // Always start with the short lease. If the reply to this request is lost, no reader will ever
+    // close the new checkpoint, and only the expiry of the lease deletes it. A node that copies the
+    // replica gets a longer lease with its next request.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }

@@ -189,7 +189,7 @@ public final class CheckpointService {
    * Creates a checkpoint of a replica for a backup. The group continues to accept writes in the
    * meantime.
    *
-   * @param group the number of the event group
+   * @param group the number of the replica's Raft group within the event store
    * @param node the node on which {@code peer} runs, or empty if there is no cluster
    */
   public CompletableFuture<RemoteCheckpoint> open(int group, PeerId peer, Optional<Address> node) {
@@ -198,7 +198,9 @@ public final class CheckpointService {
   }
 
   /**
-   * Opens a new or an earlier checkpoint on the given node, as {@code request} specifies.
+   * Opens a checkpoint on the given node. If {@code request} names a checkpoint that the reader
+   * opened earlier and that still exists, the node returns that checkpoint. Otherwise it creates a
+   * new one.
    *
    * @param limit the additional timeout for this request, and for later reads of the checkpoint's
    *     files and batches

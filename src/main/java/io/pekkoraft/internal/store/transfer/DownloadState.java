@@ -41,10 +41,10 @@ enum DownloadState {
    */
   CATCHING_UP,
   /**
-   * The download has caught up. The leader offers a Raft snapshot, which the peer can install only
-   * once the replica has all batches that the snapshot covers. The download fetches further batches
-   * only if the snapshot requires them. This state exists because the next leader may offer a newer
-   * snapshot.
+   * The download has caught up with the source, and stays available until the peer has installed a
+   * Raft snapshot from the leader. The peer can install a snapshot only once the replica has all
+   * batches that the snapshot covers. The leader, or its successor, may offer a newer snapshot in
+   * the meantime. The download fetches further batches only if the offered snapshot requires them.
    */
   STANDING_BY,
   /** The download was interrupted, and keeps its turn for the next attempt. */
@@ -78,11 +78,15 @@ enum DownloadState {
      */
     SPACE_LIKELY,
     /**
-     * A step has failed, a request was lost, or the source has stayed behind the leader's snapshot
-     * for too long.
+     * A step has failed, a request was lost, or the download has waited too long for the source to
+     * apply the batches that the leader's snapshot covers.
      */
     INTERRUPTED,
-    /** The peer is not running, or has not requested the download since the node started. */
+    /**
+     * The peer is not running, or has not requested the download since the node started. A download
+     * can exist without a request, because a starting node picks up the unfinished copies on its
+     * disk.
+     */
     NOT_REQUESTED
   }
 

@@ -12,18 +12,20 @@ import java.time.Duration;
  * <p>For example, a download that has fetched 10 GiB waits 325 s for a source that has failed,
  * whereas a download that has fetched nothing waits 5 s.
  *
- * <p>A download runs because the local Raft peer requests the data, and the peer repeats its
- * request as long as the leader offers it a snapshot. If no work can be lost, the timeout is {@link
- * #MIN}:
+ * <p>A download starts when the leader offers the local Raft peer a snapshot. The snapshot does not
+ * contain the replica's data, so the peer requests that data from the download. The leader repeats
+ * its offer until the peer has installed the snapshot, and each offer repeats the request.
+ *
+ * <p>Two other timeouts discard no work when they expire, so they are always {@link #MIN}:
  *
  * <ul>
- *   <li>When a download has been failing for this long, it reports the problem. It also lets
- *       another download run, although a node normally runs only one at a time.
- *   <li>When the replica has the requested data, the download ends this long after the peer's last
- *       request.
+ *   <li>When a download has been failing for this long, it reports the problem and keeps trying. It
+ *       also lets another download run, although a node normally runs only one at a time.
+ *   <li>When the local replica has received the requested data, the download stays available for
+ *       this long after the peer's last request, because a leader may still offer a newer snapshot.
  * </ul>
  *
- * <p>If the download itself can do nothing to resolve the situation, the timeout is {@link #MAX}:
+ * In two situations, the download can do nothing but wait, so the timeout is always {@link #MAX}:
  *
  * <ul>
  *   <li>When the peer stops requesting the data before the copy is complete, the download waits
@@ -32,8 +34,7 @@ import java.time.Duration;
  *       new attempt.
  * </ul>
  *
- * <p>{@link ReplyTimeout} decides when a single request to the source counts as lost and is
- * retried.
+ * {@link ReplyTimeout} decides when a single request to the source counts as lost and is retried.
  */
 final class DownloadTimeout {
   static final Duration MIN = Duration.ofSeconds(5);

@@ -126,8 +126,9 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   @Override
   public Next step() {
     if (!hasStarted) {
-      // Create a download for every replica, so that a copy that a restart has interrupted is
-      // found. The download deletes the partial files unless the peer requests the copy again.
+      // Create a download for every replica, in order to find the partial files of any download
+      // that a restart has interrupted. The new download deletes these files unless the peer
+      // requests the download again.
       setup.store().replicas().forEach(this::copyOf);
       hasStarted = true;
     }
@@ -169,9 +170,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
    * chooses the wait with the lowest key, and advances all downloads when that wait ends.
    *
    * <p>The key of a delay is its length. The key of a wait for a reply is one nanosecond, so that a
-   * download continues as soon as its reply arrives. The delays of the other downloads are then
-   * ignored. Those downloads still advance, because each snapshot offer from a leader makes the
-   * local peer repeat its request for the copy, which wakes this job.
+   * download continues as soon as its reply arrives.
+   *
+   * <p>A late reply does not block the downloads that asked for a delay. The leader of a replica
+   * that is behind offers its Raft snapshot again and again. At each offer, the local peer repeats
+   * its request for the download, which wakes this job.
    */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * copies a replica from (the source). The group may be waiting for the copy, so a lost request must
  * be retried soon, but a slow source must be given enough time.
  *
- * <p>An expired timeout does not distinguish these two cases. If each expiry doubled the initial
- * timeout of 3 s, three lost requests would make the download wait 24 s for the fourth. The timeout
- * is therefore derived only from the latency of replies, including replies that arrive after the
+ * <p>An expired timeout does not distinguish these two cases. Exponential backoff would be too
+ * slow: starting from 3 s, three lost requests would raise the timeout to 24 s. The timeout is
+ * therefore derived only from the latency of replies, including replies that arrive after the
  * download has given up on them. For example, if a piece of a file arrives after 5 s, although the
  * download waited only 3 s, the next request gets a timeout of 20 s, which is {@link #MARGIN} times
  * that latency. Each quick reply then halves the timeout, down to {@link #MIN}.

@@ -27,8 +27,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class WriterPauses {
   /**
-   * The maximum duration of a pause. A timer on the writer's own node resumes the writer after this
-   * time, because the caller may crash.
+   * The maximum duration of a pause. It is short because the writes of clients wait during a pause.
+   * A timer on the writer's own node resumes the writer after this time, because the caller may
+   * crash.
    */
   public static final Duration MAX_PAUSE = Duration.ofMillis(800);
 

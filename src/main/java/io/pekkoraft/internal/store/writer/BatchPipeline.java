@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the writes of a {@link WriterSession} into numbered batches, and tracks each batch until
  * its outcome is known. A pipeline belongs to one epoch, which is the period in which one session
- * is the group's only writer.
+ * is the Raft group's only writer.
  *
  * <p>The group's state machine, the {@link Fence}, accepts batches only in the order of their
  * numbers, so the committed batches are always a prefix of the proposed ones. The writer therefore
@@ -24,16 +24,17 @@ import org.jspecify.annotations.Nullable;
  * waiting for a commit.
  *
  * <p>A write consists of one or more <em>steps</em>, each a set of puts and deletes. A step is
- * never split between batches, and steps keep their order.
+ * never split between batches, and steps keep their order. Each write also has one or more
+ * <em>offsets</em>, which are positions in the order of all writes.
  *
  * @param <W> the type of a write that waits for the commit of its batch
  */
 final class BatchPipeline<W> {
   /**
-   * The maximum number of batches in flight, which bounds the bytes in flight. {@link
-   * LastCommittedWrite} concludes from a batch in the Raft log that the batch this many numbers
-   * earlier is committed. It also reads logs that an earlier release wrote, so the limit must never
-   * be lowered.
+   * The maximum number of batches in flight, which bounds the bytes in flight. If a Raft log
+   * contains batch {@code n}, {@link LastCommittedWrite} concludes that batch {@code n -
+   * MAX_IN_FLIGHT} of the same epoch is committed. The limit must therefore never be lowered: the
+   * conclusion would be wrong for a log that an earlier release wrote with the higher limit.
    */
   static final int MAX_IN_FLIGHT = 4;
 
@@ -47,9 +48,8 @@ final class BatchPipeline<W> {
   private final long epoch;
 
   /**
-   * The maximum size of the steps in one batch. It leaves room for the record of the group's last
-   * offset, which {@link #send} adds. An offset is a position in the order of all writes. Each
-   * write has one or more offsets.
+   * The maximum size of the steps in one batch, in bytes. It leaves room for the record of the
+   * group's last offset, which {@link #send} adds.
    */
   private final int maxStepBytes;
 
@@ -78,8 +78,8 @@ final class BatchPipeline<W> {
     final List<W> writes = new ArrayList<>();
 
     /**
-     * Supplies the only step of this batch, if the batch is reserved; null for an ordinary batch.
-     * Each step of a write except the last one gets such a reserved batch. The step is encoded and
+     * Each step of a write, except the last step, has a batch reserved for it alone. This field
+     * supplies the step of such a batch, and is null for any other batch. The step is encoded and
      * added only when the batch is proposed.
      */
     @Nullable Supplier<Mutations> reservedFor;

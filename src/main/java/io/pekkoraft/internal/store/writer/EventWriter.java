@@ -60,14 +60,15 @@ public final class EventWriter {
   }
 
   /**
-   * Checks whether the group has finished writing. This is meant for a node that is closed for
-   * writes, for example during a shutdown of the cluster. The result is true if this writer is the
-   * group's current writer and no write is still in progress. Every write that this writer or an
-   * earlier writer of the group has started has then been committed or has failed permanently.
+   * Checks whether the group has finished writing. This is meant for a node that is closed, which
+   * means that it rejects new writes, for example during a shutdown of the cluster. The result is
+   * true if this writer is the group's current writer and no write is still in progress. Every
+   * write that this writer or an earlier writer of the group has started has then been committed or
+   * has failed permanently.
    *
-   * <p>The check submits a {@link Watch}, which is a request to read the group's last offset. A
-   * closed node rejects this request while it has uncommitted writes, so a successful reply means
-   * that there are none.
+   * <p>The check submits a {@link Watch}, which is a request to read the group's last offset. On a
+   * closed node, the writer rejects this request while the group has uncommitted writes, so a
+   * successful reply means that there are none.
    *
    * @param slice any slice that belongs to the group
    * @param callback receives the result. It must not block

@@ -127,7 +127,7 @@ final class HeldWaits {
   private long lastNumber;
 
   /**
-   * Creates an instance without held requests for one writer session.
+   * Creates the {@code HeldWaits} of one writer session, which holds no requests yet.
    *
    * @param decide evaluates a request against the stored data, and eventually passes the result to
    *     {@link #onDecided}

@@ -25,13 +25,16 @@ import io.pekkoraft.internal.store.Offsets;
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
-   * How far the highest known offset may lag behind the time plus the bias before the bias is
-   * lowered by one step of 20 s. The bias is computed by adding this tolerance to the offset's lead
-   * over the time, and rounding the sum down to a multiple of the step.
+   * The tolerance in the computation of the bias. The bias is the lead of the highest known offset
+   * over the time, plus this tolerance, rounded down to a multiple of the step of 20 s. The lead
+   * shrinks while the node sees no new offset. Without the tolerance, the shortest pause could
+   * therefore lower the bias by a whole step. With it, a bias of 3600 s is kept until the lead
+   * falls below 3596 s.
    *
    * <p>The tolerance must be a small fraction of a step. A node whose time is slightly behind sees
-   * a slightly larger lead in the offsets of the other nodes. With a large tolerance, its sum would
-   * reach the next step, and the nodes would keep raising each other's bias.
+   * a slightly larger lead in the offsets of the other nodes. With a large tolerance, that lead
+   * plus the tolerance would reach the next step, and the nodes would keep raising each other's
+   * bias.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
 

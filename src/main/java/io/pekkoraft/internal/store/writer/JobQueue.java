@@ -159,11 +159,11 @@ final class JobQueue {
    * of the view has been applied completely. A large change does not fit in one Raft command, so it
    * is applied to the view's rows in several steps, and a read must not see it half applied.
    *
-   * <p>This method queues a sweep for the persistence id under which the view is stored, and
-   * repeats the read after the sweep. The jobs of one id run in order, so the sweep runs after a
-   * write that is still applying the change. Besides removing keys, the sweep of a view applies any
-   * steps of the change that are still left, for example after a crash. If the sweep fails, the
-   * read fails too.
+   * <p>A sweep of the view guarantees that the change is complete, for two reasons. The jobs of one
+   * id run in order, so the sweep runs after a write that is still applying the change. And besides
+   * removing keys, the sweep applies any steps that are still left, for example after a crash. This
+   * method therefore queues a sweep for the persistence id under which the view is stored, and
+   * repeats the read after the sweep. If the sweep fails, the read fails too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {
@@ -253,10 +253,10 @@ final class JobQueue {
   }
 
   /**
-   * Allows the next job for the same persistence id to start. For a read, this method is called as
-   * soon as the result is known, because the read then only waits for a quorum to confirm that the
-   * writer is still current. If each read delayed the next read by such a round trip, the reads of
-   * one id could pile up without limit.
+   * Allows the next job for the same persistence id to start. For a read of an entity, this method
+   * is called as soon as the result is known. The read then only waits for a quorum to confirm that
+   * no newer writer has taken over the group. If each read delayed the next read by such a round
+   * trip, the reads of one id could pile up without limit.
    */
   void releaseId(WriterRequest job) {
     if (job.next != null) {

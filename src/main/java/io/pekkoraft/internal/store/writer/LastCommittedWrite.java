@@ -17,8 +17,8 @@ import java.util.TreeMap;
  *
  * <p>The time of the last write in the log is not such a bound. A partitioned leader may append a
  * write at 10:00:02, although its log lacks a write that the next leader acknowledged at 10:00:01.
- * Only the time of a committed write is safe, because every write that was acknowledged before that
- * write was created precedes it in the log.
+ * Only the time of a committed write is safe. If a write that was created at 10:00:02 is committed,
+ * all writes that were acknowledged before 10:00:02 precede it in the log.
  *
  * <p>A peer forgets its commit index when it restarts, and cannot learn it again without a leader.
  * However, the log itself proves that some batches are committed. The group's writer is the actor

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writer's access to the Raft peer of its group in this actor system, and to that peer's stored
- * data. The writer ({@link WriterActor}) executes the requests to one group of the event store
+ * data. The writer ({@link WriterActor}) handles the requests for one group of the event store
  * while the local peer is the leader. Each callback is called once, on an arbitrary thread, with
  * either a result or a failure.
  */

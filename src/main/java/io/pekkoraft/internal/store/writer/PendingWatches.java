@@ -117,8 +117,8 @@ final class PendingWatches {
    * whose condition is met.
    *
    * @param propose adds mutations to the writer's next batch of writes, and returns the number of
-   *     that batch. Before the watermark can rise, the writer may have to store an upper bound for
-   *     it; see {@link Watermark#raiseTo}
+   *     that batch. The writer may first have to commit an upper bound for the watermark, so that
+   *     the next leader's writer keeps the promise too; see {@link Watermark#raiseTo}
    */
   void advance(ToLongFunction<Mutations> propose) {
     for (var waiting = held.iterator(); waiting.hasNext(); ) {

@@ -21,8 +21,8 @@ public final class QueueBudget {
   /**
    * The maximum number of waiting readers at the writers of one node. A waiting reader is a request
    * that waits until a view (a read model that a projection fills) has caught up with earlier
-   * writes. The value is a quarter of the number of requests from other nodes that a node may have
-   * in flight, so waiting readers cannot crowd out writes.
+   * writes. A node handles only a limited number of requests from other nodes at a time. This value
+   * is a quarter of that limit, so waiting readers cannot crowd out writes.
    */
   public static final int MAX_WAITING_READERS = 4096;
 

@@ -8,9 +8,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings and timing rules that all {@link Sweeper}s of a node share. A sweeper removes the
- * keys of deleted events, but retains them for a limited time if a projection has not processed the
- * events yet.
+ * The settings and timing rules that all {@link Sweeper}s of a node share. A sweeper removes
+ * deleted events from the database, but retains them for a limited time if a projection has not
+ * processed the events yet.
  *
  * @param maxHold the maximum time for which deleted events are retained for projections
  * @param startNanos the time at which this node started, by the monotonic clock

@@ -43,8 +43,8 @@ import java.util.function.LongSupplier;
  *
  * Offsets are taken from the node's {@link HybridClock}. Each reply in step 1 advances that clock
  * to at least the clock of the replying node. A sweep therefore gets a higher offset than the
- * projection commits that allowed it, so a restore to a point in time never includes the sweep
- * without those commits.
+ * writes with which the projections stored that progress. As a result, a restore to a point in time
+ * never includes the sweep without those writes.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
@@ -74,8 +74,9 @@ final class Sweeper {
 
   /**
    * The value that {@link #lastDeletion} had when the latest successful read of the projections'
-   * progress started. The events of later deletions are retained, because a projection that has
-   * started since that read may need them. See {@link DeletionHolds#knownTo}.
+   * progress started. The events of deletions above this offset are retained. A projection may have
+   * started between the read and such a deletion, and would then need the events. See {@link
+   * DeletionHolds#knownTo}.
    */
   private long knownTo;
 
@@ -195,9 +196,9 @@ final class Sweeper {
    * computed from its offset, because an offset contains a time, and offsets keep advancing with
    * the time even after a clock was set back (see {@link HybridClock}).
    *
-   * <p>While the group rejects writes because disks are nearly full, no deletion waits. Shortly
-   * after the node has started, no retention time expires, because the projections need a chance to
-   * catch up after a long downtime.
+   * <p>While the group rejects writes because disks are nearly full, all deleted events are swept
+   * without waiting for projections. Shortly after the node has started, no retention time expires,
+   * because the projections need a chance to catch up after a long downtime.
    */
   private long expiredTo() {
     if (replica.writeRefusal().isPresent()) {
@@ -265,9 +266,10 @@ final class Sweeper {
   }
 
   /**
-   * Records the result of the round, and schedules the next round if necessary. A sweep may leave
-   * the events of later deletions behind, so the sweeper becomes idle only after a round that has
-   * found no retained events, and during which no deletion has occurred.
+   * Records the result of the round, and schedules the next round if necessary. A sweep may remove
+   * only the older deleted events of a persistence id, because a projection still needs the newer
+   * ones. The sweeper does not check the outcome of a sweep. It therefore becomes idle only after a
+   * round that has found no keys of deleted events, and during which no deletion has occurred.
    */
   private void endRound() {
     var sweptTo = Math.min(round.beganAt, round.oldestDeletion - 1);

@@ -34,9 +34,9 @@ import java.util.function.ToLongFunction;
  */
 final class Watermark {
   /**
-   * How far a new ceiling is ahead of the clock. A larger value would require fewer batches that
-   * raise the ceiling, but would delay the next writer, which waits for its clock to reach the
-   * ceiling.
+   * How far a new ceiling is ahead of the clock. With a larger value, the writer would have to
+   * commit a new ceiling less often. But the next writer would be delayed for longer, because it
+   * waits for its clock to reach the ceiling.
    */
   static final long CEILING_AHEAD_MICROS = 250_000;
 
@@ -77,7 +77,8 @@ final class Watermark {
   private long lastCommitted;
 
   /**
-   * The committed ceiling. A ceiling that has only been proposed must not be used for promises,
+   * The committed ceiling. The writer proposes a ceiling, like any write, as part of a numbered
+   * batch of puts and deletes. A ceiling that has only been proposed must not be used for promises,
    * because its batch may be lost.
    */
   private long ceiling;
@@ -129,10 +130,14 @@ final class Watermark {
 
   /**
    * Advances the clock to {@code offset} without registering an uncommitted write, so that no
-   * reader waits for the skipped offsets. There are two uses. An entity's snapshot that is too
-   * large for one batch is stored in pieces, whose keys use an offset only as a unique number. And
-   * events that are imported from another store keep their offsets, so new offsets must be above
-   * those.
+   * reader waits for the skipped offsets. There are two uses:
+   *
+   * <ul>
+   *   <li>An entity's snapshot that is too large for one batch is stored in pieces. The keys of the
+   *       pieces need a unique number, for which the writer uses up an offset.
+   *   <li>Events that are imported from another store keep their offsets, so new offsets must be
+   *       above those.
+   * </ul>
    */
   void skipTo(long offset) {
     clock.observe(offset);

@@ -16,9 +16,11 @@ import java.util.function.IntSupplier;
 
 /**
  * Assigns offsets to the writes of a {@link WriterSession}, and adds the writes to the {@link
- * BatchPipeline} in the order of these offsets. Queries order events by offset. A write consists of
- * <em>steps</em>, which are sets of puts and deletes that each fit into a batch. Only a large write
- * has more than one step.
+ * BatchPipeline} in the order of these offsets. An offset is a position in the order of all writes,
+ * and queries order events by offset. A writer session lasts for as long as one node is the only
+ * writer of a Raft group of the event store, and the pipeline replicates its writes in batches. A
+ * write consists of <em>steps</em>, which are sets of puts and deletes that each fit into a batch.
+ * Only a large write has more than one step.
  *
  * <p>Readers need three records to interpret a write: the format version of the data, the offsets
  * that were skipped between the previous writer session and the next ({@link OffsetGaps}), and the

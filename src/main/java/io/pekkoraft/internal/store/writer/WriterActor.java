@@ -174,8 +174,8 @@ final class WriterActor {
         Behaviors.receive(WriterMessage.class)
             .onMessage(Flush.class, flush -> claimForRequests())
             .onMessage(ClaimDue.class, due -> replica.isEmpty() ? becomeIdle() : claim())
-            // If batches are still in doubt, try to start a new epoch. If the local peer is still
-            // the leader, no other writer will do so.
+            // If batches are still in doubt, try to start a new epoch, which resolves the doubt.
+            // While the local peer is the leader, no other node can start one.
             .onMessage(Poll.class, poll -> poll(poll.session()) ? claim() : Behaviors.same()));
   }
 
@@ -320,10 +320,10 @@ final class WriterActor {
   }
 
   /**
-   * Checks that the local store matches the new epoch before the session starts. After a crash, or
-   * after its data was copied from another node, a store may contain batches that the local peer's
-   * log does not have yet. However, the store must never contain more batches than the group has
-   * committed, because it would mistake new batches for replays of batches that it already has.
+   * Checks that the local store contains no more batches than the group has committed. A store with
+   * more batches would mistake new batches for replays of batches that it already has. (It is
+   * normal for a store to be ahead of the local peer's log after a crash, or after its data was
+   * copied from another node. But the group has committed those batches.)
    *
    * <p>If the store has more batches than the fence had at the start of the epoch, then either a
    * later writer has written since, or the store does not belong to this log. Reading the fence
@@ -358,11 +358,17 @@ final class WriterActor {
   }
 
   /**
-   * Starts the session, or first waits for the clock. The writer waits for at most {@code patience}
-   * until the clock has been checked against other nodes. The offsets that order the writes are
-   * derived from the clock and can never decrease, so a clock that is wrongly ahead would move them
-   * ahead permanently. The writer also waits for the time that {@link Watermark#delayOfNextWriter}
-   * requires.
+   * Starts the session, or first waits for the clock, from which the offsets that order the writes
+   * are derived. There are two waits.
+   *
+   * <p>First, the writer waits for at most {@code patience} until the clock has been checked
+   * against other nodes. Offsets can never decrease, so a clock that is wrongly ahead would move
+   * them ahead permanently.
+   *
+   * <p>Second, the previous writer may have reserved offsets slightly ahead of its clock, and the
+   * new writer must start above them. It waits briefly for its own clock to reach them (see {@link
+   * Watermark#delayOfNextWriter}). Otherwise, a later write on another node could get a lower
+   * offset than this writer's first writes.
    */
   private Behavior<WriterMessage> checkClock(
       Fence fence, WriterHandover handover, Duration patience) {

@@ -15,14 +15,15 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  * The messages of a {@link WriterActor}, which executes the requests to one event group (a Raft
  * group that stores a share of the event store's entities).
  *
- * <p>The actor on the leader's node is the group's <em>writer</em>. It proposes the group's writes
- * in numbered <em>batches</em>, each of which is one Raft command. The group's state machine, the
- * {@link Fence}, counts the batches that it has accepted. Each replica applies these batches to its
+ * <p>Every node can have such an actor for the group, but only the actor on the leader's node can
+ * become the group's <em>writer</em>. The writer proposes the group's writes in numbered
+ * <em>batches</em>, each of which is one Raft command. The group's state machine, the {@link
+ * Fence}, counts the batches that it has accepted. Each replica applies these batches to its
  * <em>local store</em>, a database on its node.
  *
- * <p>A <em>claim</em> is the actor's attempt to become the writer by committing a {@code
- * BeginEpoch} command. That command starts a new <em>epoch</em>, in which the fence ignores the
- * batches of earlier writers. The actor then executes requests in a {@link WriterSession}.
+ * <p>To become the writer, the actor commits a {@code BeginEpoch} command. This attempt is called a
+ * <em>claim</em>. The command starts a new <em>epoch</em>, in which the fence ignores the batches
+ * of earlier writers. The new writer then executes requests in a {@link WriterSession}.
  */
 sealed interface WriterMessage extends DeadLetterSuppression {
   record Submit(List<WriterRequest> requests) implements WriterMessage {}
@@ -32,14 +33,15 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record LeadershipLost() implements WriterMessage {}
 
   /**
-   * A timer message that follows an exception in the writer. It makes the writer try to start a new
-   * epoch even if no request is waiting.
+   * A timer message that follows an exception in the actor, which has ended its session or claim.
+   * The actor then tries to become the writer again, even if no request is waiting.
    */
   record ClaimDue() implements WriterMessage {}
 
   /**
    * Pauses writing, as described at {@link EventWriter#pause}. This class is not a record, because
-   * two pauses must never be equal.
+   * the actor uses each pause as a set element and a timer key. Two pauses with the same fields
+   * must remain distinct.
    */
   final class Pause implements WriterMessage {
     final Duration limit;
@@ -54,8 +56,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record Resume(Pause pause) implements WriterMessage {}
 
   /**
-   * Makes the writer process the queued requests. The writer sends this message to itself, so that
-   * it arrives after the messages already in the mailbox and their requests are processed together.
+   * Makes the actor process the queued requests. The actor sends this message to itself, so that it
+   * arrives after the messages already in the mailbox and their requests are processed together.
    */
   record Flush() implements WriterMessage {}
 
@@ -63,8 +65,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   sealed interface ClaimStep extends WriterMessage {
     /**
-     * Returns the number of the attempt to start an epoch that this message belongs to. The writer
-     * ignores messages that belong to an earlier attempt.
+     * Returns the number of the claim that this message belongs to. The actor ignores the messages
+     * of earlier claims.
      */
     long claim();
   }
@@ -91,17 +93,19 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record ClaimFailed(long claim, Throwable cause) implements ClaimStep {}
 
   /**
-   * A timer message that makes a new writer test again whether its clock has been checked against
-   * the clocks of other nodes.
+   * A timer message for a new writer that is waiting until its node's clock has been compared with
+   * the clocks of other nodes. The writer waits because the offsets that order its writes are
+   * derived from the clock and can never decrease. A clock that is wrongly ahead would move them
+   * ahead permanently.
    *
-   * @param patience how much longer the writer will wait for that check
+   * @param patience how much longer the writer waits before it continues without the comparison
    */
   record CheckClock(Duration patience) implements WriterMessage {}
 
   record BeginSession() implements WriterMessage {}
 
-  // The replies and timer messages for a session. They may arrive after the session has stopped,
-  // and can then still determine the outcome of its batches.
+  // The replies and timer messages for a session. They may arrive after the session has stopped. A
+  // late reply can still tell the session whether its batches were committed.
 
   record BatchAnswered(WriterSession session, long batch, Fence fence) implements WriterMessage {}
 
@@ -137,8 +141,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   /**
    * The {@link Sweeper} has asked all event groups how far their projections have progressed.
    *
-   * @param holds the positions of the projections, which determine the deleted events that are
-   *     still needed. Empty if one of the groups has not answered
+   * @param holds the positions of the projections. A deleted event is <em>held</em> (kept in the
+   *     store) while a projection still needs it. Empty if one of the groups has not answered
    */
   record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 

@@ -40,9 +40,9 @@ public final class WriterRequest {
   final LongConsumer reservation;
 
   /**
-   * The number of writer sessions that stopped while they were executing this request, without the
-   * request having taken effect. A {@link WriterSession} lasts at most as long as this node is the
-   * group's only writer. The next session can execute the request again.
+   * The number of times that a {@link WriterSession} stopped while it was executing this request,
+   * and the request had not taken effect. A session is a period in which this node is the group's
+   * only writer. The next session can execute the request again.
    */
   int attempts;
 

@@ -71,8 +71,8 @@ import org.jspecify.annotations.Nullable;
  *       evaluate it against the current data.
  * </ul>
  *
- * <p>Each job that the session has taken from the queue is in exactly one of the following fields,
- * where {@link #end} or {@link #settle} finds it:
+ * <p>The diagram shows the way of a job from the queue ({@code jobs}) to its reply. In between, the
+ * job is in exactly one of the fields shown, where {@link #end} or {@link #settle} finds it:
  *
  * <pre>
  * jobs ─┬─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
@@ -253,10 +253,11 @@ final class WriterSession {
    * Returns true if the job is a long poll, such as that of a live query, and may be held by this
    * session.
    *
-   * <p>{@link PendingWatches} answers a held poll without checking the sender or the leadership. A
-   * poll is therefore not held if its node has been evicted, or if the local peer has stopped,
-   * because a stopped peer does not report that it is no longer the leader. Such a poll is executed
-   * like an ordinary request, and fails there.
+   * <p>A poll is not held if the node that sent it has been evicted, because {@link PendingWatches}
+   * answers a held poll without checking the sender. Nor is it held if the local peer has stopped.
+   * {@code PendingWatches} does not check the leadership either, and a stopped peer does not report
+   * that it is no longer the leader. In both cases, the poll is executed like an ordinary request,
+   * and fails.
    */
   private boolean mayWaitForWrites(WriterRequest job) {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
@@ -318,14 +319,15 @@ final class WriterSession {
    * Throws {@link Overloaded} if this node is closed for writes and the job is not allowed in that
    * state.
    *
-   * <p>A node is closed so that a standby cluster can take over, or because one has taken over. A
-   * standby is a copy that is kept up to date from the archive (the continuous backup). A closed
-   * node rejects all writes except sweeps, which are needed to erase deleted data from disk.
+   * <p>A node is closed, for example, so that a standby cluster can take over, or because one has
+   * taken over. A standby is a copy that is kept up to date from the archive (the continuous
+   * backup). A closed node rejects all writes except sweeps, which are needed to erase deleted data
+   * from disk.
    *
-   * <p>A closed node also rejects a {@link Watch} that asks for the group's last offset without
-   * waiting, until all accepted writes are committed. The command that closes the cluster uses this
-   * request to find out how far the archive must extend to contain every acknowledged write, so the
-   * reported offset must cover those writes.
+   * <p>Writes that began before the node was closed may still be uncommitted. As long as there are
+   * such writes, the node also rejects a {@link Watch} that asks for the group's last offset and is
+   * not a long poll. A successful reply therefore proves that the group has finished writing.
+   * {@link EventWriter#checkDrained} relies on this.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();
@@ -465,8 +467,9 @@ final class WriterSession {
       watches.drain(this::retry);
       waits.drain(this::retry);
       held.forEach(this::retry);
-      // Check that only proposed writes remain, because any other job would never be answered and
-      // would block its persistence id.
+      // Check that only proposed writes remain. Any other job would never be answered. It would
+      // also block all later jobs of its persistence id, because the queue runs the jobs of an id
+      // one at a time.
       var remaining = jobs.countHeldBy(this);
       Invariant.check(
           remaining <= pipeline.writesInFlight(),

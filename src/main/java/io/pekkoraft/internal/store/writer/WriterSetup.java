@@ -17,9 +17,9 @@ import java.util.function.Supplier;
  * @param groups the number of event groups, among which the node's caches and threads are divided
  * @param headCacheBytes the total memory for the cached head records (the sequence numbers of
  *     entities) of all writers
- * @param maxBatchBytes the maximum size of the puts and deletes in one batch. It is at least 63
- *     KiB, because a batch may exceed the setting {@code max-command-size} by 64 KiB, of which 1
- *     KiB is reserved for its header
+ * @param maxBatchBytes the maximum size of the puts and deletes in one batch. It is normally the
+ *     setting {@code max-command-size} plus 63 KiB, so that a batch can hold a value of the maximum
+ *     size together with its keys. It is never less than 63 KiB
  * @param doubtTimeout how long a writer keeps trying to learn the outcome of the batches that were
  *     in flight when it had to stop writing, for example because this node lost the leadership
  * @param activeFormat returns the cluster's active format version, which determines the formats in

@@ -167,9 +167,9 @@ final class CassandraHistory {
   private void choose(List<Stored> candidates) {
     var last = candidates.get(candidates.size() - 1);
     // Determine the event that Pekko's replay filter would keep. The filter ignores the events of a
-    // writer once a newer writer has appeared. If a snapshot covers this sequence number, keep an
-    // event even if only older writers have written one, because the snapshot may include the
-    // event's effect.
+    // writer once a newer writer has appeared, so it may keep none of the candidates. If a snapshot
+    // covers this sequence number, keep the last candidate in that case, because the snapshot may
+    // include its effect.
     var replayed = number <= lastSnapshot ? last : null;
     for (var candidate : candidates) {
       var writer = candidate.event().writer();

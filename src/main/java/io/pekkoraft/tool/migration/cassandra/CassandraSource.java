@@ -80,14 +80,17 @@ public final class CassandraSource implements RowSource {
   }
 
   /**
-   * Reads all tables, in the reverse of the order in which a running application changes them:
-   * first {@code tag_views} (the copies of tagged events), then the journal, then the metadata
-   * table (which records how far each entity's events are deleted), and finally the snapshots.
+   * Reads all tables in this order: first {@code tag_views} (the copies of tagged events), then the
+   * journal, then the metadata table (which records how far each entity's events are deleted), and
+   * finally the snapshots.
    *
-   * <p>The tables therefore appear consistent although the application may still be writing. An
-   * event that was found in {@code tag_views} is also found in the journal. If an event is missing
-   * from the journal because it was deleted, the metadata table shows that deletion. The snapshot
-   * that the entity saved before the deletion is found too.
+   * <p>A running application writes an event to the journal before it copies the event to {@code
+   * tag_views}. It saves a snapshot before it records a deletion, and records the deletion before
+   * it removes the events from the journal. The tables are read in the opposite order, so they
+   * appear consistent although the application may still be writing. An event that was found in
+   * {@code tag_views} is also found in the journal. If an event is missing from the journal because
+   * it was deleted, the metadata table shows that deletion. The snapshot that the entity saved
+   * before the deletion is found too.
    */
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {

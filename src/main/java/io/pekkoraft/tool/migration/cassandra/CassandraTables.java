@@ -131,11 +131,11 @@ public final class CassandraTables implements AutoCloseable {
   }
 
   /**
-   * Locates a table and records its qualified name. All tables except the journal table are
-   * optional. Each kind of table is recognized by one typical column, such as {@code deleted_to}
-   * for the metadata table. A missing optional table is treated as unused only if the operator has
-   * not named it and no other table has that column. Otherwise the method throws, so that a wrong
-   * table name does not go unnoticed.
+   * Locates a table and records its qualified name. All tables except the journal table, {@link
+   * Table#MESSAGES}, are optional. Each kind of table is recognized by one typical column, such as
+   * {@code deleted_to} for the metadata table. A missing optional table is treated as unused only
+   * if the operator has not named it and no other table has that column. Otherwise the method
+   * throws, so that a wrong table name does not go unnoticed.
    */
   private void find(Table table, String keyspace, Map<Table, String> renamed) {
     var given = renamed.getOrDefault(table, table.toString());

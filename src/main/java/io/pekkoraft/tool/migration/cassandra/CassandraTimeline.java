@@ -22,12 +22,12 @@ import java.util.function.Consumer;
  * <p>Each projection is sorted among the events at the time of its stored offset, and receives the
  * new offset of the event before it. For example, with events at the times 3, 5 and 9, a projection
  * at time 7 receives the offset of the event at time 5. To keep the events of an entity in order,
- * the caller may add an event with a later time than its own, but never with an earlier time. All
- * events that a projection has yet to process therefore come after its new offset.
+ * the caller may move an event to a later time, but never to an earlier time. All events that a
+ * projection has yet to process therefore come after its new offset.
  *
- * <p>Projections have read the <em>tag view</em>, the table in which the plugin stores a copy of
- * each tagged event. If an event before a projection's offset is missing from the tag view, the
- * projection has never received it. The projection's offset is then moved back, so that the
+ * <p>Projections have read the <em>tag view</em>, the table in which the Cassandra plugin stores a
+ * copy of each tagged event. If an event before a projection's offset is missing from the tag view,
+ * the projection has never received it. The projection's offset is then moved back, so that the
  * projection receives that event too.
  */
 final class CassandraTimeline {

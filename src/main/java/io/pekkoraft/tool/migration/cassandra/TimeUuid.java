@@ -53,10 +53,10 @@ record TimeUuid(long ticks, long node) {
    *
    * <p>The time is at least 2^32 ms after the start of 2010, so that its offset is at least 2^44.
    * This matters if the event store is later copied into JDBC tables, which need small, consecutive
-   * offsets. {@code OffsetRenumbering} then keeps the offsets below 2^44, including those that
-   * projections have stored, and numbers all other offsets consecutively after the highest kept
-   * offset. If a projection had stored a placeholder's offset just below 2^44, all new numbers
-   * would be very large.
+   * offsets. {@code OffsetRenumbering} assumes that an offset below 2^44 came from a database
+   * sequence, and leaves it unchanged. It gives all other offsets consecutive numbers after the
+   * highest unchanged one. A placeholder's offset just below 2^44 could therefore make all new
+   * numbers very large.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();

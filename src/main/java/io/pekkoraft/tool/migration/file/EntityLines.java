@@ -53,9 +53,9 @@ final class EntityLines {
    * @param line the line number of the id's line of type {@code entity}, or 0 if there is no such
    *     line
    * @param highest the {@code highestSequenceNr} that the entity's line declares
-   * @param listedAt the offset at which the query for persistence ids lists the id, or 0 if this
-   *     offset need not be imported. That is the case if the file gives no such offset, or if one
-   *     of the id's events has the same offset, so that the store can derive it from the event
+   * @param listedAt the id's offset in the results of the query that lists all persistence ids. It
+   *     is 0 if the file gives no such offset. It is also 0 if one of the id's events has the same
+   *     offset, because the store then derives the offset from that event
    * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
    *     before the first event
    */
@@ -227,13 +227,14 @@ final class EntityLines {
    * Returns true if a line counts as edited.
    *
    * <p>An exported line has an origin. It is edited if its id or its tags differ from the origin,
-   * if its offset has been removed, or if the {@code base64} field (the stored bytes) of a payload
-   * has been removed.
+   * or if its offset has been removed. It is also edited if a payload has no {@code base64} field
+   * (the stored bytes), because a user who changes a payload's JSON must delete that field.
    *
    * <p>A line without an origin was added by the user. It counts as an edit if it specifies an
-   * offset and the file stems from an export, because the exported projections may already have
-   * passed that offset and would miss the line. An export is recognized by the offset in its
-   * header, which is the offset of its last write.
+   * offset, because the exported projections may already have passed that offset and would miss the
+   * line. This rule does not apply to a file that was written in the export format by other means
+   * than {@code ctl export}. Such a file is recognized by its header, which lacks the offset of the
+   * last write.
    */
   private boolean isEdited(
       Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {

@@ -28,8 +28,8 @@ import java.util.function.Consumer;
  * a restore from a backup has discarded them.
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
- * would never see the edits before that offset. A file with edited events or states is therefore
- * imported without its projections.
+ * would never see the edits before that offset. A file with edited events or durable states is
+ * therefore imported without its projections.
  *
  * <p>The import writes the records of {@code MissingHistory} first, then the entities, and finally
  * the projections.
@@ -159,9 +159,9 @@ public final class ExportSource implements RowSource {
 
   /**
    * Drops all projections from the target, where an earlier, interrupted run of the import may have
-   * left them, and stores the projections of the file. If events or states have been edited, only
-   * an empty state is stored for each projection (see {@link #markAsRebuilt}), so that it starts
-   * from the first event.
+   * left them, and stores the projections of the file. If the file's events or durable states have
+   * been edited, each projection is stored without its offsets and rows, so that it starts from the
+   * first event (see {@link #markAsRebuilt}).
    */
   @Override
   public void complete(RaftStorage target, ScanContext scan) {

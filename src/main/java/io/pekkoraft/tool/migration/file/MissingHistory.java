@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * Collects the records that describe what is missing from an exported history, and writes them to
- * the new event store, so that the new store protects projections as the old store did. If only the
- * remaining events were imported, a projection could skip deleted events, or resume from an offset
- * of discarded writes, and nothing would report it.
+ * Collects the records that describe what is missing from the history in an export file, and writes
+ * them to the new event store, so that the new store protects projections as the old store did. If
+ * only the remaining events were imported, a projection could skip deleted events, or resume from
+ * an offset of discarded writes, and nothing would report it.
  *
  * <p>There are three kinds of records, each of which applies to one slice (one of Pekko's 1024
  * partitions of the persistence ids):
@@ -42,9 +42,9 @@ import org.apache.pekko.Done;
  *       it.
  * </ul>
  *
- * An export lists all three kinds. This class adds the deletion marks that the file cannot contain:
- * for an entity that comes from another journal, and for the topics into which a user has moved
- * events by editing the exported file.
+ * The export file lists all three kinds. This class adds the deletion marks that the file cannot
+ * contain: for an entity that comes from another journal, and for the topics into which a user has
+ * moved events by editing the file.
  */
 final class MissingHistory {
   private static final byte[] PRESENT = {};
@@ -97,9 +97,9 @@ final class MissingHistory {
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
     // The ANY_SLICE key passes this mark on to the topics into which an edit has moved events (see
-    // inheritMarks). The mark of a removed entity need not be passed on. After an edit, all
-    // projections start again from the beginning. They thus start after the removal, and ignore
-    // that entity.
+    // inheritMarks). The mark of a removed entity need not be passed on. All projections must be
+    // rebuilt after an edited file is imported, and a rebuilt projection ignores the entities that
+    // were removed before the rebuild.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }

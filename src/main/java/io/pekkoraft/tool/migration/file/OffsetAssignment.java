@@ -126,9 +126,9 @@ final class OffsetAssignment {
   /**
    * Returns the exported gaps of each slice, indexed by slice. A gap is a range of offsets whose
    * writes, if there were any, have been discarded, for example by a restore from a backup. No
-   * query may resume from an offset in a gap, because its reader has seen a write that no longer
-   * exists. If a renamed or added row now has an offset inside a gap, the gap is split to exclude
-   * that offset.
+   * query may resume from an offset in a gap, because a reader with such an offset has seen a write
+   * that no longer exists. If a renamed or added row now has an offset inside a gap, the gap is
+   * split to exclude that offset.
    */
   List<List<OffsetRange>> gapsBySlice(List<ExportLine.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();

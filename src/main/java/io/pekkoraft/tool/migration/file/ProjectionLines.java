@@ -84,9 +84,10 @@ final class ProjectionLines {
    *
    * <p>The event store keeps the latest request to pause or resume, both for the whole projection
    * and for each instance. The later of the two requests applies, which is the one with the higher
-   * {@link Pause#at}. An export contains only the resulting value for each instance, so the
-   * instance's request must count as the later one. It therefore gets the artificial value 2, and
-   * {@link #write} gives the projection's request the value 1.
+   * {@link Pause#at} (its position in the order of all writes). An export records only whether each
+   * instance is paused as a result, so the instance's request must count as the later one. It
+   * therefore gets the artificial position 2, and {@link #write} gives the projection's request the
+   * position 1.
    */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =
@@ -226,7 +227,7 @@ final class ProjectionLines {
    * Returns the newest release of the application that has written to the view. The application
    * gives its view a version number, which is stored with each row so that an older release does
    * not overwrite newer rows. An export does not record a version for each row, so all rows are
-   * imported with the version of this release.
+   * imported with the version of the returned release.
    */
   private Release release() {
     return line.view()

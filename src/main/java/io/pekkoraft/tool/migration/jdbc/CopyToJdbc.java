@@ -51,16 +51,18 @@ public final class CopyToJdbc {
   private final OffsetRenumbering numbers;
 
   /**
-   * The file that preserves {@link OffsetRenumbering#base} for later runs.
+   * The file that preserves the <em>base</em> for later runs. The base is the highest offset that
+   * the copy leaves unchanged (see {@link OffsetRenumbering}).
    *
-   * <p>The event store's offsets are far apart, but pekko-persistence-jdbc treats each unused
-   * number as an open transaction. The copy therefore replaces the offsets above the base with the
-   * consecutive numbers after it. The offsets up to the base were once imported from JDBC tables,
-   * and are kept.
+   * <p>The event store's own offsets are far apart, but pekko-persistence-jdbc iterates over all
+   * unused numbers, because it assumes that they belong to open transactions. The copy therefore
+   * keeps only the offsets that were once imported from JDBC tables, and replaces all other offsets
+   * with the consecutive numbers after the base.
    *
-   * <p>The base depends on the offsets that the projections have stored, and {@link
-   * #translateOffsets} overwrites these offsets, so a later run could not compute the same base
-   * again.
+   * <p>The base is the highest imported offset of any event, durable state or projection.
+   * Projections count because the event at a projection's offset may have been deleted. {@link
+   * #translateOffsets} overwrites the offsets of the projections, so a later run could not compute
+   * the same base again.
    */
   private final ChecksummedFile savedBase;
 

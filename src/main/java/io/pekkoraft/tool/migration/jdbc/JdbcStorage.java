@@ -203,7 +203,7 @@ public final class JdbcStorage {
         "The columns ordering and global_offset must own their sequences, as BIGSERIAL does.");
   }
 
-  /** Inserts the next rows of a persistence id, in one transaction. */
+  /** Inserts rows of one persistence id, in one transaction. */
   void write(List<SourceRow> rows) {
     // The map keeps its order, so events are inserted before their tags.
     var batches = new LinkedHashMap<String, List<List<?>>>();
@@ -216,8 +216,8 @@ public final class JdbcStorage {
   /**
    * Assigns the next value of the journal's sequence as the offset of an {@link
    * EntityItem.Deletion}, and returns any other row unchanged. A {@code Deletion} is stored as a
-   * dummy event whose column {@code deleted} is set, so it needs a value for {@code ordering}. No
-   * query returns such an event, so any unused offset is suitable.
+   * dummy event whose column {@code deleted} is set, so it needs a value for {@code ordering}. The
+   * plugin's queries do not return such an event, so any unused offset is suitable.
    */
   private SourceRow withOffset(SourceRow row) {
     var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";

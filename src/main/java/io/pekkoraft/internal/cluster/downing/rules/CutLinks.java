@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Chooses the member to evict from the Pekko Cluster (to order to leave) when running members
- * cannot reach each other. {@link DowningNode} uses this class for partial network partitions.
+ * Chooses the member to evict when running members of the Pekko Cluster cannot reach each other. An
+ * evicted member is ordered to leave the cluster. {@link DowningNode} uses this class for partial
+ * network partitions.
  *
  * <p>For example, the link between A and B is cut, but both can reach C. The library relays its
  * Raft messages through C, so A and B both keep their member leases (their right to stay in the

@@ -37,7 +37,10 @@ public interface DowningEnvironment {
    */
   void down(NodeIncarnation member);
 
-  /** Logs why an evicted member has been downed, regardless of which node downed it. */
+  /**
+   * Logs why {@code member} was evicted, if it was. This method is called after the member has been
+   * downed, whether by this node or by another node.
+   */
   default void logDowned(NodeIncarnation member) {}
 
   /**
@@ -74,9 +77,9 @@ public interface DowningEnvironment {
 
   /**
    * Proposes to record the eviction of {@code member} in the placement table. Evictions are
-   * numbered consecutively, and the proposal takes effect only if {@code number} is still the next
-   * {@link Eviction#number} in the table. A decision that was made before another eviction
-   * therefore has no effect.
+   * numbered consecutively (see {@link Eviction#number}), and the proposal takes effect only if
+   * {@code number} is still the number that the next eviction must have. If another eviction has
+   * been recorded since the caller made its decision, the proposal therefore has no effect.
    */
   CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason);
 

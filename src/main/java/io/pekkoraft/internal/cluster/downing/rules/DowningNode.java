@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One node's part in removing failed members from the Pekko Cluster, which Pekko calls downing.
- * After a member has been downed, its entities and singletons start on other members.
+ * One node's part in downing failed members of the Pekko Cluster. Pekko removes a member that has
+ * been downed, and the member's entities and singletons then start on other members.
  *
  * <p>An unreachable member may still be running behind a network partition. Downing it after a
  * timeout could run an entity twice (a split brain). Keeping the side with the most members could
@@ -57,8 +57,9 @@ import java.util.stream.Collectors;
  * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are
  * two exceptions. First, a paused process cannot stop itself. Second, if a member refuses
  * connections, its process is by default assumed to have ended, and the member is downed without
- * waiting for its lease to expire. To cover these cases, the event store <em>fences</em> an evicted
- * member, which means that it rejects the member's requests.
+ * waiting for its lease to expire. To cover these cases, the event store (this library's replicated
+ * storage for Pekko Persistence) <em>fences</em> an evicted member, which means that it rejects the
+ * member's requests.
  *
  * <p>On every node, this class maintains the node's own lease. On a node that is a voter, it also
  * grants leases. Times are in nanoseconds since the creation of this object. This class is not
@@ -119,9 +120,9 @@ public final class DowningNode {
   private Map<NodeIncarnation, Reason> evicted = Map.of();
 
   /**
-   * The availability that Pekko's failure detector must report for a member. The value is
-   * permanently false once the member has stopped and may be removed. It is true while the member
-   * is exiting and may still be running. For members that are not in the map, the detector decides.
+   * The availability that Pekko's failure detector must report for a member. Once a member is
+   * {@link #removable}, its value is false and stays false. The value is true while the member is
+   * exiting and may still be running. For members that are not in the map, the detector decides.
    */
   private Map<NodeIncarnation, Boolean> detectorOverrides = Map.of();
 
@@ -191,8 +192,9 @@ public final class DowningNode {
     var members = environment.members();
     var now = clock.getAsLong();
     // A long gap between two ticks means that this process was paused, for example by garbage
-    // collection. All nodes may have been paused together, so extend this node's lease once to give
-    // it time to renew. If the node was evicted in the meantime, the event store fences it (see the
+    // collection. All nodes may have been paused together, so extend this node's lease to give the
+    // node time to renew it. Further pauses do not extend the lease again until a quorum has
+    // renewed it. If the node was evicted during the pause, the event store fences it (see the
     // class comment). If the node is a voter, also give the other members time to renew their
     // leases. A shorter pause needs no special handling, because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
@@ -220,11 +222,14 @@ public final class DowningNode {
   }
 
   /**
-   * Returns true if this node should adopt the placement table {@code next}, which is normally the
-   * case if the table has a higher version. A table with a different id comes from data directories
-   * that were emptied or restored. A node that has held a lease ignores such a table. Voters that
-   * use the new table ignore the node's renewals, which carry the old id, so its lease expires and
-   * the node shuts down.
+   * Returns true if this node should adopt the placement table {@code next}. A table with version 0
+   * is not committed yet, and is never adopted. A table with the same id as the current table is
+   * adopted if its version is higher.
+   *
+   * <p>A table with a different id comes from data directories that were emptied or restored. A
+   * node adopts such a table only if it has never held a lease. Otherwise the node keeps the old id
+   * in its renewals. Voters that use the new table ignore these renewals, so the node's lease
+   * expires and the node shuts down.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
@@ -380,12 +385,13 @@ public final class DowningNode {
   }
 
   /**
-   * Returns the uids of the evicted or exiting members that have stopped and may be removed now.
+   * Returns the uids of the evicted or exiting members that have stopped, and that Pekko may now
+   * remove from its list of members.
    *
    * <p>The removal waits until the remaining members have seen the eviction. When they recover the
    * evicted member's entities, they make the event store reject that member's requests, which they
-   * can do only if they know of its eviction. The removal also waits if {@link #letsOthersGoFirst}
-   * is true.
+   * can do only if they know of its eviction. A node that is still joining also waits, so that a
+   * member that is up can act first (see {@link #letsOthersGoFirst}).
    *
    * <p>A member sees an eviction only after it has saved the new placement table to its disk. The
    * wait is limited to the duration of one lease, so a member with a failed disk delays the

@@ -63,7 +63,8 @@ final class LeaseGrantor {
 
   /**
    * The grantor's record of a member that has sent a renewal, or that another member's renewal has
-   * named as a suspect (a member that may have to be removed).
+   * named as a suspect. A <em>suspect</em> is a member that is unreachable, is exiting, or has been
+   * evicted but is still in the cluster.
    */
   private static final class Grantee {
     private Optional<Renewal> last = Optional.empty();
@@ -102,9 +103,9 @@ final class LeaseGrantor {
 
   /**
    * Handles the end of a long pause of this process. The members could not renew their leases with
-   * this voter during the pause, so they are given the duration of one lease before they count as
-   * overdue. The time for which two members have been unable to reach each other (see {@link
-   * #cutLinks}) is also measured from zero again.
+   * this voter during the pause, so they are given the duration of one configured lease before they
+   * count as overdue. The time for which two members have been unable to reach each other (see
+   * {@link #cutLinks}) is also measured from zero again.
    */
   void onResumed(long now) {
     noneOverdueUntil = now + settings.lease().toNanos();
@@ -140,14 +141,14 @@ final class LeaseGrantor {
   }
 
   /**
-   * Records that a renewal has named {@code suspect} as a member that may have to be removed. If
-   * the suspect is not known to have ever held a lease and was not already suspected, this method
-   * also sets its deadline, the time from which it may be evicted ({@link Grantee#dueAt}).
+   * Records that a renewal has named a member as a suspect (see {@link Grantee}). If the suspect is
+   * not known to have ever held a lease and was not already suspected, this method also sets its
+   * deadline, the time from which it may be evicted ({@link Grantee#dueAt}).
    *
-   * <p>A member without a lease keeps running for the longest lease duration after it last saw all
-   * members reachable (see {@link MemberLease#onNothingUnreachable}). The deadline allows for that
-   * time plus one more configured lease, because the suspect's own failure detector may notice the
-   * network partition later than the reporting member did.
+   * <p>A member that has never held a lease keeps running for the longest lease duration after it
+   * last saw all members reachable (see {@link MemberLease#onNothingUnreachable}). The deadline
+   * allows for that time plus one more configured lease, because the suspect's own failure detector
+   * may notice the network partition later than the reporting member did.
    */
   private void onSuspected(Grantee suspect, long now) {
     if (!suspect.isHolder && now >= suspect.suspectedUntil) {

@@ -85,8 +85,8 @@ public sealed interface LeaseMessage {
    *     granted to such a member has expired, and a safety margin has passed as well
    * @param uninformed the members that have not yet seen an eviction that this voter has seen
    * @param cutLinks the pairs of members in which at least one member cannot reach the other,
-   *     although both renew their leases. Reporting such a link can get one of its members evicted,
-   *     which a brief interruption must not cause. The list is therefore empty until some link has
+   *     although both renew their leases. Reporting such a link can get one of its members evicted.
+   *     A brief interruption must not cause an eviction, so the list is empty until some link has
    *     been cut for the duration of a lease
    */
   record Findings(

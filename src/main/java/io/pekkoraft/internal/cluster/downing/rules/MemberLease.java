@@ -163,11 +163,13 @@ final class MemberLease {
   /**
    * Returns true if the next renewal can be skipped, because a quorum has granted the lease very
    * recently and no voter has reported a finding. A finding is a voter's observation about any
-   * member, for example that the member has not renewed its lease in time.
+   * member, for example that the member has not renewed its lease in time. Findings arrive only
+   * with grants, and a failover depends on them. While there are findings, the node therefore sends
+   * every renewal.
    *
-   * <p>Voters consider a renewal outdated after {@link DowningNode#RECENT_NANOS}. To keep its
-   * latest renewal from becoming outdated, the node skips renewals for at most a quarter of that
-   * time, even if the lease is long.
+   * <p>A renewal also lists the members that do not answer this node's heartbeats. Voters ignore
+   * that list once the renewal is older than {@link DowningNode#RECENT_NANOS}. To stay well within
+   * that time, the node skips renewals for at most a quarter of it, even if the lease is long.
    */
   boolean needsNoRenewal(long now) {
     var limit =
@@ -203,8 +205,8 @@ final class MemberLease {
   }
 
   /**
-   * Returns true if a quorum of voters confirms that all the given members have seen at least
-   * {@code evictions} evictions.
+   * Returns true if a quorum of voters confirms that all the given members know of the first {@code
+   * evictions} evictions.
    */
   boolean areInformed(List<Long> members, long evictions) {
     return reached(
@@ -217,8 +219,8 @@ final class MemberLease {
 
   /**
    * Returns the findings in the latest grant of {@code voter}. The result is {@code Findings.NONE}
-   * if the voter has sent no recent grant, or if the grant names a lease quorum other than the
-   * current quorum.
+   * if the voter has answered no renewal that was sent within the last {@link
+   * DowningNode#RECENT_NANOS}, or if the grant names a lease quorum other than the current quorum.
    */
   Findings findingsOf(int voter, long now) {
     var grant = grants.get(voter);

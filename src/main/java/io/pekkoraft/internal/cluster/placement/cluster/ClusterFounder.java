@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * member lease is the time-limited permission to keep running that a member must renew with the
  * placement group.
  *
- * <p>A cluster is replaced in two steps:
+ * <p>The placement group uses the library's own transport, so it can elect a leader and commit a
+ * table while no Pekko Cluster exists. A cluster is replaced in two steps:
  *
  * <ol>
  *   <li>The node that leads the placement group finds that none of the members recorded in the

@@ -101,12 +101,15 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Returns true if the placement table records this node as a cluster member, or records its data
-   * directory.
+   * Returns true if the placement table lists this node as a cluster member, or lists its data
+   * directory. Until then, this node must not send requests to the Raft groups, because an entity
+   * could run in two clusters.
    *
-   * <p>If all members become unreachable, the placement group lets another node form a new Pekko
-   * Cluster. That node, the founder, first waits until the recorded nodes must have stopped. A node
-   * that is not recorded could keep running unnoticed beside the new cluster (see {@link
+   * <p>With the library's downing provider, each member holds a lease that it must renew with the
+   * placement group, and stops when that lease expires. If all members become unreachable, the
+   * placement group lets another node, the <em>founder</em>, form a new Pekko Cluster. The founder
+   * first waits for the old leases to expire, but it considers only the nodes and directories that
+   * the table lists. Any other node could keep running unnoticed beside the new cluster (see {@link
    * FoundingRules#isKnownToFounders}).
    *
    * <p>The result is always true with the downing provider of another library, because the
@@ -119,11 +122,14 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Joins or forms a cluster through the seed nodes while this node has no placement table. Every
-   * cluster except the very first is formed only after the placement group has committed that
-   * decision (see {@link ClusterFounder}). A missing table does not prove that this is the first
-   * start, because the node may have lost its disk, or may have no data directory. The first seed
-   * node therefore forms a cluster only after all seed nodes have reported that they have no table.
+   * Joins or forms a cluster through the seed nodes while this node has no placement table. This
+   * method is used only with the library's downing provider.
+   *
+   * <p>With that provider, every cluster except the very first is formed only after the placement
+   * group has committed that decision (see {@link ClusterFounder}). A missing table does not prove
+   * that this is the first start, because the node may have lost its disk, or may have no data
+   * directory. The first seed node therefore forms a cluster only after all seed nodes have
+   * reported that they have no table.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {
     var self = directory.self().address();
@@ -144,11 +150,11 @@ public final class ClusterJoiner {
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
-    // Forbid Cluster Bootstrap to form a new cluster if any node with this table has a data
-    // directory, because the placement group then decides when a cluster is formed. If no such node
-    // has a directory, all directories may have been emptied, and the table may survive only in the
-    // memory of nodes that store no data. The placement group is then gone, and Bootstrap must be
-    // able to form a new cluster.
+    // Forbid Cluster Bootstrap to form a new cluster if any reachable node with this table has a
+    // data directory, because the placement group then decides when a cluster is formed. Otherwise
+    // the placement group may no longer exist: its data may be gone from all disks, while nodes
+    // that store no data still hold the table in memory. Bootstrap must then be able to form a new
+    // cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
@@ -207,9 +213,10 @@ public final class ClusterJoiner {
           nowNanos);
     } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
       // Pekko lets the first seed node form a new cluster if no other seed node responds within
-      // seed-node-timeout, and each call restarts that timeout. The first seed node therefore never
-      // retries. It makes this call only if its previous attempt was to join through a different
-      // list of nodes.
+      // seed-node-timeout, and each new join attempt restarts that timeout. The first seed node
+      // therefore does not repeat the attempt that Pekko itself makes at startup. It makes this
+      // call only to return to the seed nodes after it has tried to join through a different list
+      // of nodes.
       join(seeds, nowNanos);
     }
   }

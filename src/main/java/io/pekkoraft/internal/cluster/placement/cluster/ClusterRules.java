@@ -52,12 +52,19 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
    * Returns the nodes of the main cluster, which is the Pekko Cluster to which all nodes should
    * belong. The list is empty if no node has joined a cluster.
    *
-   * <p>The main cluster is the cluster whose members the placement table records. Failing that, a
-   * cluster with a seed node is preferred, because restarted nodes join through the seed nodes. The
-   * next criterion is the number of nodes that have a data directory in which replicas may run
-   * ({@link NodeReport#open}). Nodes without a data directory are not counted, because they do not
-   * necessarily exchange reports with each other, so that different nodes could arrive at different
-   * counts. A tie is broken by node address, and finally by the total number of nodes.
+   * <p>The main cluster is chosen by these criteria, in this order:
+   *
+   * <ol>
+   *   <li>The placement table records one of its members.
+   *   <li>It has a seed node. This matters because restarted nodes join through the seed nodes.
+   *   <li>It has the most nodes with a data directory in which replicas may run ({@link
+   *       NodeReport#open}). Nodes without a data directory are not counted, because they do not
+   *       necessarily exchange reports with each other, so that different nodes could arrive at
+   *       different counts.
+   *   <li>It has the lowest address among those counted nodes, or among all nodes if none was
+   *       counted.
+   *   <li>It has the most nodes in total.
+   * </ol>
    */
   List<NodeReport> mainCluster() {
     return joined()

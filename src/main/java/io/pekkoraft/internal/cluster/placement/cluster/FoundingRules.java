@@ -58,8 +58,8 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns true if this node can reach a quorum of the placement group, but neither the cluster
-   * that the table records nor a recorded founding member. The quorum must have a stored table,
-   * whose version is at least 1.
+   * that the table records nor a recorded founding member. A voter counts toward that quorum only
+   * if it has a stored table, that is, a table of version 1 or later.
    */
   boolean isClusterMissing() {
     return hasQuorumWith(1)

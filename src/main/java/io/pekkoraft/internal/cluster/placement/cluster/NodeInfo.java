@@ -17,8 +17,9 @@ import java.util.Optional;
  *     empty while it is reachable. The time is never earlier than the start of the reporting node
  * @param lastEviction the last {@link Eviction} of the node's current process or of an earlier
  *     process, or empty if no eviction is known. A restart of all nodes evicts every former member
- *     as a precaution. Such an eviction normally indicates no failure, so it is included only if
- *     the evicted process was seen running afterward
+ *     as a precaution, in case its process is still running. Normally that process has stopped and
+ *     nothing has failed, so such an eviction is included only if the evicted process was seen
+ *     running afterward
  */
 public record NodeInfo(
     String address,

@@ -132,8 +132,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    * @param ownTable this node's copy of the placement table. If the placement group has no table
    *     yet, the driver stores this table as version 1
    * @param observation returns the current state of the cluster
-   * @param dataDirsWithVersion returns the numbers of the reachable data directories that have
-   *     saved at least the given version of the table
+   * @param dataDirsWithVersion returns the numbers of the reachable data directories whose own copy
+   *     of the table has at least the given version
    * @param onTable is called with each table that the driver has read or stored, so that the table
    *     can be passed on to all nodes
    */
@@ -287,9 +287,9 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var next = setup.rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
-      // The driver may still remember that an identical move was cancelled: this round may have
-      // dropped that move from the table and then planned it again. Forget the cancellation, or the
-      // next round would drop the new move too.
+      // This round may have dropped a cancelled move from the table, and then planned an identical
+      // move. The driver still remembers the cancellation. Forget it, or the next round would drop
+      // the new move too.
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
@@ -381,8 +381,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /**
    * Returns true if the move may proceed to the step that changes the group's voters. A move of the
-   * placement group must wait until a quorum of that group's voters has saved a table that contains
-   * the move.
+   * placement group must wait until the move is in the local copies of the table that a quorum of
+   * that group's voters have saved.
    *
    * <p>The reason is that these voters also grant the member leases (the time-limited permissions
    * of cluster members to keep running). A lease needs a quorum of the voters, and each node looks

@@ -33,8 +33,11 @@ import java.util.stream.Collectors;
  * @param successors the data directories, by their numbers in the {@link PlacementTable}, to which
  *     leadership should be transferred if the old peer is the leader, in order of preference
  * @param mayChangeVoters false to make the move wait before the step that changes the voters. Only
- *     a move in the group that stores the placement table has to wait, until a quorum of that
- *     group's voters knows of the move
+ *     a move in the group that stores the placement table has to wait. That group's voters also
+ *     grant the leases that allow cluster members to keep running, and each node looks up these
+ *     voters in its own saved copy of the table. The move therefore waits until a quorum of the
+ *     voters has saved a copy that lists the move. Otherwise the old voters could keep granting
+ *     leases without the new voters
  */
 record ReplicaMove(
     Move move, boolean isTargetLost, List<Integer> successors, boolean mayChangeVoters) {
@@ -97,12 +100,13 @@ record ReplicaMove(
    * Returns the given step if it changes nothing, or if the stored placement table still lists the
    * move. Otherwise returns a step that waits.
    *
-   * <p>A driver whose process was paused may still hold a move that finished long ago, and a later
-   * move may have brought the replica back to the source. The table is therefore checked after the
-   * group's configuration has been read. If another driver completes the move after this check, the
-   * configuration has a new version, and the group rejects this step's membership change, which
-   * names the old version. If the move is cancelled after the check, at most a learner is left
-   * behind.
+   * <p>The check is needed because a driver whose process was paused may still hold a move that
+   * finished long ago, and a later move may have brought the replica back to the source.
+   *
+   * <p>The table must be checked after the group's configuration has been read. If another driver
+   * then completes the move after the check, the configuration has a new version. This step's
+   * membership change names the old version, so the group rejects it. If the move is cancelled
+   * after the check, at most a learner is left behind.
    */
   CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return step instanceof Report

@@ -29,9 +29,10 @@ import org.apache.pekko.actor.Address;
 public final class ClusterObserver {
   /**
    * How long a data directory must be away before it counts as <em>departed</em>, if its node is no
-   * longer a member of the Pekko Cluster. A lost directory that is away counts as departed without
-   * this delay. The driver removes a departed directory from the table if the directory has no
-   * replicas left, and is either lost or draining (being emptied at an operator's request).
+   * longer a member of the Pekko Cluster. A lost directory that is away counts as departed at once,
+   * even if its node is still a member. The driver removes a departed directory from the table if
+   * the directory has no replicas left, and is either lost or draining (being emptied at an
+   * operator's request).
    */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
@@ -40,9 +41,9 @@ public final class ClusterObserver {
   /**
    * The uid of the process that uses each data directory, by directory number. The uid is no longer
    * updated once the directory is drained (all its replicas have been moved away so that it can be
-   * removed). A different uid then shows that the directory's node has restarted. A drained
-   * directory whose node has restarted counts as departed, so that it is removed from the table and
-   * added again as a new directory.
+   * removed). A different uid then shows that the directory's node has restarted. Such a restart
+   * puts the directory back into use: it counts as departed, is removed from the table, and is
+   * added again as a new directory that can receive replicas.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 

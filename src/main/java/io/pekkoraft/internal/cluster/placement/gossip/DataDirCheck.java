@@ -60,8 +60,8 @@ public final class DataDirCheck {
    *
    * @param directory not a data directory, but a list of nodes: the latest reports of this node and
    *     of the nodes that it can reach. This node must have a data directory
-   * @param searched how long this node has had a placement table, and so has been able to search
-   *     for the other nodes
+   * @param searched how long this node has had a placement table. The table supplies the addresses
+   *     at which this node searches for the other nodes
    * @param isConfigured tests whether an address belongs to a seed node or to a member of the Pekko
    *     Cluster
    * @param oldest the report of the oldest reachable member of this node's Pekko Cluster, or empty
@@ -133,7 +133,8 @@ public final class DataDirCheck {
    * can reach a majority of its table's data directories, so that a single disk from another
    * cluster cannot stop a running cluster. Its cluster must also be the larger one (see {@link
    * #BY_CLUSTER_SIZE}). If the sizes are equal and the two nodes have joined the same Pekko
-   * Cluster, the table of its oldest member wins. The table id breaks any remaining tie.
+   * Cluster, the table of that Pekko Cluster's oldest member wins. The table id breaks any
+   * remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

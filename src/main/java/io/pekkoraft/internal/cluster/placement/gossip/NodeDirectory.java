@@ -57,13 +57,16 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
    * Returns true if this node's table is a first table that can never be committed. A <em>first
    * table</em> (version 0) is the table that a node creates for a new cluster, before the placement
    * group exists. That group bootstraps only when all its founding members, which the table names,
-   * take part. The table is therefore blocked if one of these members has a different first table
-   * with a higher rank (see {@link NodeReport.TableSummary#outranks}).
+   * take part. The table is blocked if one of these members has a first table with a greater id
+   * (see {@link NodeReport.TableSummary#outranks}), for two reasons:
    *
-   * <p>Such a member will not switch to this node's table, because a node never replaces its first
-   * table with a first table of a lower rank. Nor can the group have bootstrapped earlier, while
-   * the member still had this node's table. A node switches between first tables only when this
-   * method returns true, so the table was already blocked when the member left it.
+   * <ul>
+   *   <li>The member will not switch to this node's table, because a node never replaces its first
+   *       table with a first table that has a lower id.
+   *   <li>The member may have had this node's table earlier, but the group cannot have bootstrapped
+   *       at that time. A node gives up its first table for another first table only when this
+   *       method returns true. So the table was already blocked when the member gave it up.
+   * </ul>
    */
   public boolean isFoundingBlocked(PlacementTable table) {
     return table.dataDirsOf(PlacementTable.GROUP).stream()

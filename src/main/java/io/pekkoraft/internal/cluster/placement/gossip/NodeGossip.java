@@ -194,8 +194,8 @@ public final class NodeGossip {
    * Returns the address of the last stranger (see {@link #receive}) that has contacted this process
    * and has a data directory with a committed placement table. Such a node shows that a cluster
    * with data already exists, so this node must not create a new, empty cluster. The address is
-   * kept even if the stranger stops sending, because a node that cannot reach a quorum of its
-   * cluster shuts down, and may take a long time to restart.
+   * kept even if the stranger stops sending, because the stranger shuts down if it cannot reach a
+   * quorum of its own cluster, and may take a long time to restart.
    */
   public Optional<Address> storingStranger() {
     return storingStranger;
@@ -241,8 +241,11 @@ public final class NodeGossip {
 
   /**
    * Returns the last reports of the nodes that are currently reachable. A node is reachable if it
-   * has sent a report within {@link #REPORT_TIMEOUT} and answers the transport's pings. For a node
-   * with the placement table of another cluster, the recent report alone is enough.
+   * has sent a report within {@link #REPORT_TIMEOUT} and answers the transport's pings.
+   *
+   * <p>For a node with the placement table of another cluster, the recent report alone is enough.
+   * Such a node answers gossip requests, but may ignore this node's pings, because it does not know
+   * this node's address.
    */
   public List<NodeReport> reached(long now) {
     return reports.values().stream()

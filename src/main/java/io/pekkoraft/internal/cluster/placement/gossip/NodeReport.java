@@ -83,7 +83,8 @@ public record NodeReport(
     /**
      * Returns true if both tables are uncommitted first tables (version 0), and this table has the
      * greater id. A new cluster can have two first tables if a node fails right after it has
-     * created one, and another node then creates a second. See {@link
+     * created one, and another node then creates a second. If the two tables prevent the placement
+     * group from starting, the table with the greater id wins; see {@link
      * NodeDirectory#isFoundingBlocked}.
      */
     public boolean outranks(TableSummary other) {

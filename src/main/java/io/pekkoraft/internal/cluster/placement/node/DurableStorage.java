@@ -69,11 +69,14 @@ public final class DurableStorage {
    * Checks that the configured data and snapshot directories are suitable for the replicas of a
    * cluster. The check creates no files.
    *
+   * <p>A <em>temporary</em> directory is one that the node deletes when it stops (see {@link
+   * DataDirectory#TEMPORARY}). It counts as ephemeral storage.
+   *
    * @param host the host of this node's address. By default, ephemeral storage is allowed if this
    *     is a loopback address
-   * @throws IllegalArgumentException if a directory is ephemeral or temporary (see {@link
-   *     DataDirectory#TEMPORARY}) and ephemeral storage is not allowed, or if the data directory is
-   *     not temporary and {@code pekko-raft.data-dir} still has its default value
+   * @throws IllegalArgumentException if a directory is on ephemeral storage although that is not
+   *     allowed, or if the data directory is not temporary and {@code pekko-raft.data-dir} still
+   *     has its default value
    */
   public static void require(Config config, String host) {
     require(config, host, mountInfo());

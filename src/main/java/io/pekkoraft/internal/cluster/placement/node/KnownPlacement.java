@@ -91,11 +91,12 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the address of {@code node}. If {@code node} has the same placement table as this node,
-   * the result also has the addresses of the nodes whose data directories {@code node} can reach.
+   * Returns the address of the other node that the report {@code node} describes. If the other node
+   * has the same placement table as this node, the result also has the addresses of the nodes whose
+   * data directories the other node can reach.
    *
-   * <p>The transport pings all these addresses, even those that this node cannot reach directly. It
-   * can relay messages through a third node, and uses the pings to find a node that can act as the
+   * <p>The transport pings all these addresses, even those that this node cannot reach directly.
+   * The transport can relay messages through a third node, and uses the pings to find a suitable
    * relay.
    */
   private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
@@ -175,12 +176,15 @@ public final class KnownPlacement implements PeerLocator {
    *   <li>The table records this node or its data directory.
    * </ul>
    *
-   * The second condition prevents an entity from running in two clusters. If all members of the
-   * Pekko Cluster become unreachable, the library forms a new cluster. Each old member stops when
-   * it can no longer renew its lease, and the library first waits for those leases to expire. It
-   * can wait only for the nodes that the table records. If the application uses the downing
-   * provider of another library, this library does not replace clusters, so the second condition
-   * does not apply.
+   * The second condition prevents an entity from running in two Pekko Clusters. The Raft group that
+   * replicates the table also runs on nodes that have not joined a Pekko Cluster, for example after
+   * a restart. If its leader cannot reach any recorded member of the Pekko Cluster, it may form a
+   * new one. The old members may still be running then. Each of them holds a lease, a time-limited
+   * permission to run that it must renew with that Raft group, and stops when the lease expires.
+   * The leader waits for the leases to expire, but only for the nodes that the table records.
+   *
+   * <p>If the application uses the downing provider of another library, this library does not
+   * replace a Pekko Cluster, so the second condition does not apply.
    */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;

@@ -104,8 +104,13 @@ public final class OwnDataDir {
   /**
    * Returns true if the directory was still waiting for its replicas when the node started, for
    * example because the disk is new. That is the case if the saved table is missing or shows no
-   * voting peer in this directory. It is also the case if the table still shows a voting peer in a
-   * lost directory of the same node. This method may be called on any thread.
+   * voting peer in this directory.
+   *
+   * <p>It is also the case while this directory takes over from an earlier directory of the same
+   * node, for example after a disk replacement. The table then marks the earlier directory as lost,
+   * and still shows voting peers in it, which have yet to be re-created.
+   *
+   * <p>This method may be called on any thread.
    */
   public boolean isNew() {
     return isNew;
@@ -134,9 +139,12 @@ public final class OwnDataDir {
   /**
    * Starts as many of the assigned peers as the {@link StartThrottle} allows.
    *
-   * <p>The table identifies each data directory by a number, from which the ids of the directory's
-   * peers are derived. A directory that was removed from the table and added again has a new
-   * number. The peers that still run under the old number are then stopped first.
+   * <p>Besides its permanent {@link #id}, a data directory has a number, which it receives when it
+   * is added to the table. The ids of the directory's peers are derived from that number. A
+   * directory that was removed from the table and added again has a new number. The peers that
+   * still run under the old number are then stopped first.
+   *
+   * @param dataDir the current number of this directory
    */
   void startPeers(int dataDir, long nowNanos) {
     replicas.stopAllExcept(Optional.of(dataDir));
@@ -307,9 +315,10 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes a peer whose machine group is no longer in the table, without asking the
-   * group for confirmation. The peer's data is no longer needed, because a group leaves the table
-   * only if it is deliberately deleted, if it has never served requests, or if an operator's
-   * loss-of-quorum recovery finds no surviving replica and lets the group start again without data.
+   * group for confirmation. The peer's data is no longer needed, because the table drops a group
+   * and its replicas in only three cases. The group was deliberately deleted, or it has never
+   * served requests, or an operator's loss-of-quorum recovery has found no surviving replica. In
+   * the last case, an empty group with the same name is bootstrapped afterward.
    */
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas

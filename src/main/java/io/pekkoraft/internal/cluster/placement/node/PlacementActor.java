@@ -105,8 +105,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * How long a node without a data directory waits for a storing node (a node with a data
-   * directory) to report the table that this node has just adopted. After this time, the node may
-   * discard the table; see {@link #isTableAbandoned}.
+   * directory) to confirm, by gossip, that it also has the table that this node has just adopted.
+   * After this time, the node may discard the table; see {@link #isTableAbandoned}.
    */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
@@ -146,6 +146,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * The placement table in use, or empty until the node has obtained a table. A node with a data
    * directory saves each table before using it, so a restart never goes back to an older version.
    * Version 0 is the first table of a new cluster, which the placement group has not committed yet.
+   * All later versions keep the id of that first table, so the id identifies the cluster.
    */
   private Optional<PlacementTable> table;
 
@@ -519,15 +520,23 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    *   <li>If the table was loaded from disk, it may belong to another cluster. The {@linkplain
    *       #oldestStoringMember oldest storing member} of the node's Pekko Cluster must therefore
    *       report a table with the same id.
-   *   <li>The table must record this node as a cluster member, or record its data directory.
+   *   <li>The table must record this node as a member of the Pekko Cluster, or record its data
+   *       directory.
    * </ul>
    *
-   * The second condition prevents an entity from running in two Pekko Clusters. If all members
-   * become unreachable, the placement group lets another node form a new cluster. Each old member
-   * stops when it can no longer renew its lease with the placement group, so the other node first
-   * waits for those leases to expire. But it waits only for the nodes that the table records. If
-   * the application uses the downing provider of another library, the placement group does not form
-   * clusters, and the second condition does not apply (see {@link
+   * The second condition prevents an entity from running in two Pekko Clusters. The Raft groups use
+   * the library's own transport, so they also run on nodes that have not joined a Pekko Cluster,
+   * for example after a restart. If the leader of the placement group cannot reach any recorded
+   * member, it may form a new Pekko Cluster that uses the same data.
+   *
+   * <p>The old members may still be running at that time. Each of them holds a lease, a
+   * time-limited permission to run that it must renew with the placement group, and stops when that
+   * lease expires. The leader waits for the leases to expire, but only for the nodes that the table
+   * records. A node that is not recorded could still be running beside the new Pekko Cluster, so it
+   * must not use the groups.
+   *
+   * <p>If the application uses the downing provider of another library, the placement group does
+   * not form Pekko Clusters, and the second condition does not apply (see {@link
    * ClusterJoiner#isKnownToFounders}).
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
@@ -750,8 +759,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * version, but there are two exceptions:
    *
    * <ul>
-   *   <li>If two nodes of a new cluster have each created a first table, and this blocks the
-   *       bootstrap of the placement group, the table with the greater id wins.
+   *   <li>Two nodes of a new cluster may each have created a first table, with different ids. The
+   *       placement group bootstraps only if all its initial peers use the same table. If they
+   *       disagree, the table with the greater id wins.
    *   <li>A node without a data directory replaces a table that no storing node has any more (see
    *       {@link #isTableAbandoned}).
    * </ul>

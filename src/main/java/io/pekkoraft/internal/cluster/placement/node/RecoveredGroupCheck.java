@@ -141,19 +141,19 @@ final class RecoveredGroupCheck {
 
   /**
    * Returns true if the target of a replica move may erase its Raft journal and then start,
-   * although the current group has no leader. The target is the peer to which a replica is being
-   * moved. Its journal does not belong to the current group, and may, for example, be left over
-   * from before the recovery.
+   * although the new group has no leader. The target is the peer to which a replica is being moved.
+   * Its journal does not belong to the new group, and may, for example, be left over from before
+   * the recovery.
    *
-   * <p>Waiting for a leader could take forever. If the group has lost its quorum again, the next
+   * <p>Waiting for a leader could take forever. If the new group has lost its quorum too, the next
    * recovery needs the Raft status of this peer, and the peer reports its status only while it
    * runs.
    *
    * <p>Erasing is safe in two cases. First, a peer that has never joined a group has no data, even
    * if an earlier start has stored its {@link PeerIdentity}. Second, an outdated replica is no
-   * longer needed once the current group has completed a move that adds a replica, because the
-   * founding member's data has then been copied to another node. The placement table records the
-   * second case by setting {@link RecoveryGeneration#founder} to 0.
+   * longer needed once the new group has completed a move that adds a replica, because the founding
+   * member's data has then been copied to another node. The placement table records the second case
+   * by setting {@link RecoveryGeneration#founder} to 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {
@@ -192,9 +192,9 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Erases an outdated replica if it is no longer needed, and completes with true if it was erased.
-   * The replica is kept until the new group has a leader, because it may be the last copy of the
-   * data.
+   * Erases (deletes) an outdated replica if it is no longer needed, and completes with true if it
+   * was erased. The replica is kept until the new group has a leader, because it may be the last
+   * copy of the data.
    *
    * @param atOnce true to erase the replica without waiting for a leader (see {@link
    *     #mayEraseWithoutLeader})

@@ -51,10 +51,10 @@ record ReplicaRebuild(
    * Writes the snapshot, and returns the journal event that puts the rebuild into effect once the
    * caller has written it. This method blocks.
    *
-   * @param table the placement table, which records where each group has its replicas. It becomes
-   *     the snapshot's state if the rebuilt group is the placement group, which replicates that
-   *     table
-   * @param machine creates the state machine if the rebuilt group is any other group
+   * @param table the placement table, which records where each group has its replicas. A Raft group
+   *     called the placement group replicates the table. If that group is rebuilt, the snapshot
+   *     contains this table instead of the replica's data
+   * @param machine creates the state machine if any other group is rebuilt
    */
   Compacted prepare(
       Recovered journal, PlacementTable table, Supplier<MovableStateMachine<?>> machine) {
@@ -82,9 +82,12 @@ record ReplicaRebuild(
 
   /**
    * Applies the replica's whole log to the state machine. This includes the entries after the
-   * replica's commit index, because a former leader may have committed them. If the replica's
-   * snapshot cannot be loaded, the method logs a warning and applies nothing. The state machine
-   * then has only the data that it keeps in its own files.
+   * replica's commit index, because a former leader may have committed them.
+   *
+   * <p>If the replica's snapshot cannot be loaded, the method logs a warning and applies nothing.
+   * The rebuild can still continue, because a {@link MovableStateMachine} keeps its data in its own
+   * database on disk, and not in the snapshot. Only the entries that had not reached that database
+   * are lost.
    */
   private void applyWholeLog(
       Recovered journal, SnapshotStorage snapshots, StateMachine<?> machine) {

@@ -29,7 +29,8 @@ final class SavedPlacement {
    * name under which {@link Saved#removed} lists the peer.
    *
    * @param dataDir the number that this directory had in the placement table when the peer was
-   *     assigned to it
+   *     assigned to it. The table gives a directory a new number whenever it adds the directory,
+   *     and the number determines the peer's id
    */
   record RemovedPeer(String group, int dataDir) {
     private static RemovedPeer parse(String name) {
@@ -93,10 +94,10 @@ final class SavedPlacement {
   void save(PlacementTable next) {
     var removed = removedNames();
     // A node saves the first table of a new cluster before that table is committed. If two nodes
-    // have each created a first table, one table replaces the other, and only then does the table
-    // id change. Do not list the peers of the replaced table as removed: OwnDataDir deletes a
-    // removed peer only after its group has confirmed the removal, and the groups of that table
-    // never formed.
+    // have each created a first table, one table replaces the other. This is the only case in which
+    // the table id changes. Do not list the peers of the replaced table as removed: OwnDataDir
+    // deletes a removed peer only after its group has confirmed the removal, and the groups of that
+    // table never formed.
     table()
         .filter(before -> before.id().equals(next.id()))
         .ifPresent(before -> removed.addAll(peersIn(before)));

@@ -50,8 +50,9 @@ public record Eviction(
 
     /**
      * Returns true if the node was evicted only as a precaution, because a new Pekko Cluster
-     * replaces the node's cluster. Every restart of all nodes evicts the former members in case one
-     * of them is still running, so such an eviction does not indicate a failure.
+     * replaces the node's cluster. For example, the nodes form a new Pekko Cluster after all of
+     * them have restarted. The members of the former cluster are then evicted in case one of them
+     * is still running, so such an eviction does not indicate a failure.
      */
     public boolean isReplacement() {
       return this == CLUSTER_REPLACED;

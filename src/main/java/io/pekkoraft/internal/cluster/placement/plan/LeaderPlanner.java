@@ -125,8 +125,9 @@ public final class LeaderPlanner {
    *     even if it is longer
    * @param refused earlier transfers that have failed, or whose targets did not pass {@link
    *     #canTakeOver}. The planner chooses other groups or targets instead. While this set is not
-   *     empty, the planner plans no chain of more than one transfer. Otherwise, one transfer of a
-   *     chain could keep failing, and the rest of the chain would only move leaders back and forth
+   *     empty, the planner plans no chain of more than one transfer. The reason is that one
+   *     transfer of a chain could keep failing, and the rest of the chain would then only move
+   *     leaders back and forth
    */
   public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);

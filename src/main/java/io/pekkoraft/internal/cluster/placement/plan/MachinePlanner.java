@@ -13,10 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Bootstraps machine groups and plans the moves of their replicas. A machine group is a Raft group
- * that runs a state machine of the application (its "machine") on cluster nodes that the library
- * chooses. Its moves are planned separately from the moves of the event store's groups, so that
- * neither kind of move waits for the other.
+ * Bootstraps machine groups and plans the moves of their replicas. A move adds, removes or
+ * relocates one replica. A machine group is a Raft group that runs a state machine of the
+ * application (its "machine") on cluster nodes that the library chooses. Its moves are planned
+ * separately from the moves of the event store's groups, so that neither kind of move waits for the
+ * other.
  *
  * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
  * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the

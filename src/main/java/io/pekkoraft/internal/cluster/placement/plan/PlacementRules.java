@@ -45,9 +45,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *     reachable and reporting
    * @param away how long each directory that is not present has been away, by directory number
    * @param departed the numbers of the directories that can be removed from the table once they are
-   *     drained. These are the directories that are lost or whose nodes have left the cluster. A
-   *     drained directory is also listed if its node has restarted, so that the directory is
-   *     removed and then added again as a new one, which can receive replicas
+   *     drained. A directory is listed if it is away and lost, if its node has left the cluster, or
+   *     if its node has restarted since the directory was drained. In the last case, the restart
+   *     puts the directory back into use: it is removed, and then added again as a new directory
+   *     that can receive replicas
    * @param leaders the number of the directory that leads each group. Groups without a leader are
    *     omitted
    * @param machines the state machines that the application has initialized on the nodes of the
@@ -362,9 +363,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // Require an away time above zero. ClusterObserver keeps that time at zero if the driver's node
-    // cannot reach the directory, but some other node can. In that case only a connection has
-    // failed, and the directory has not been replaced.
+    // Require an away time above zero. ClusterObserver keeps that time at zero while some other
+    // node can still reach the directory's node. The directory then only looks away, because the
+    // driver's connection to it has failed, and it has not been replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)
@@ -401,14 +402,14 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if a majority of the data directories is present. Lost directories do not count
-   * toward the total. It is enough that either more than half of all directories are present, or
-   * more than half of the directories that have replicas.
+   * Returns true if more than half of all data directories are present, or more than half of the
+   * directories that have replicas. Lost directories do not count toward either total.
    *
-   * <p>The second condition covers nodes that joined only briefly, such as batch jobs, and left a
-   * directory without replicas in the table. Without this condition, three such directories next to
-   * three running nodes would look like a permanent outage. No failed node would then ever be
-   * replaced, because directories are marked as lost only while a majority is present.
+   * <p>Counting only the directories that have replicas covers nodes that joined briefly, such as
+   * batch jobs, and left a directory without replicas in the table. Otherwise, three such
+   * directories next to three running nodes would look like a permanent outage. No failed node
+   * would then ever be replaced, because directories are marked as lost only while a majority is
+   * present.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

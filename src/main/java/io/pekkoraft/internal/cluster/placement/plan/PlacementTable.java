@@ -58,9 +58,9 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param evictions the latest {@link Eviction#MAX_KEPT} decisions to remove a node from the Pekko
  *     Cluster, oldest first
  * @param members the members of the Pekko Cluster or, before that cluster exists, the node that may
- *     bootstrap it. If nodes that share this table have formed two separate clusters, the list
- *     identifies the cluster that stays, and the nodes of the other cluster are evicted. Members
- *     are recorded only if the library's downing provider is used
+ *     bootstrap it. Nodes that share this table may have formed two separate clusters. In that
+ *     case, the cluster of the listed members stays, and the nodes of the other cluster are
+ *     evicted. Members are recorded only if the library's downing provider is used
  * @param replacedMembers the members of the previous Pekko Cluster. The node in {@code members}
  *     waits for their member leases (their time-limited rights to stay in that cluster) to expire
  *     before it bootstraps a new cluster. The list is empty once the new cluster exists
@@ -150,8 +150,9 @@ public record PlacementTable(
     }
 
     /**
-     * Returns the state that a data directory in this state has once its node is reachable and
-     * reporting. A lost directory returns to the state that it had before it was lost.
+     * Returns the state that a data directory in this state has once its node is reachable, has
+     * opened the directory and has recently reported its status. A lost directory returns to the
+     * state that it had before it was lost.
      */
     DataDirState whenPresent() {
       return switch (this) {
@@ -634,10 +635,10 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     if (!move.hasTarget()) {
-      // After a loss-of-quorum recovery, the table names the directory that bootstraps the group
-      // again. A move with a target proves that the group is running, so recoveries.founded below
-      // clears that entry to prevent a second bootstrap. A move without a target is no such proof,
-      // because it may just remove a placeholder (see isPlaceholder).
+      // Do not call recoveries.founded here. After a loss-of-quorum recovery, that call records
+      // that the group has been bootstrapped again, which prevents a second bootstrap. Only a
+      // completed move with a target proves that the group is running. A move without a target may
+      // just remove a placeholder (see isPlaceholder).
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());

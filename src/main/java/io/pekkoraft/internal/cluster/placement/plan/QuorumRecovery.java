@@ -27,17 +27,18 @@ import java.util.stream.Collectors;
  * number. For example, a group has replicas on the data directories 1, 2 and 3, and the operator
  * declares 2 and 3 lost. The replica on directory 1 becomes the <em>founding member</em>, that is,
  * the only initial member of a new Raft group with the same name and a new group id. Ordinary
- * {@linkplain PlacementTable.Move moves} then restore the full number of replicas.
+ * {@linkplain PlacementTable.Move moves} (changes that add, remove or transfer one replica) then
+ * restore the full number of replicas.
  *
  * <p>The design follows CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
  *
  * @param lost the numbers of the data directories that the operator has declared permanently lost
  * @param statuses the statuses of the peers that responded, by group
- * @param outdated the statuses of the replicas that an earlier recovery did not choose, and that
- *     are stopped but not yet deleted, by group. They are listed only if the founding member of
- *     that earlier recovery was lost before the group had a second replica. The outdated replicas
- *     may then be the last copies of the data. These statuses contain only the last log position
- *     and whether the replica has lost data
+ * @param outdated the statuses of the outdated replicas, by group. A replica is outdated if an
+ *     earlier recovery did not choose it, and it is stopped but not yet deleted. Such replicas are
+ *     listed only if they may be the last copies of the data, which is the case if the founding
+ *     member of that earlier recovery was lost before the group had a second replica. These
+ *     statuses contain only the last log position and whether the replica has lost data
  */
 public record QuorumRecovery(
     PlacementTable table,
@@ -213,8 +214,9 @@ public record QuorumRecovery(
   }
 
   /**
-   * Returns the placement table after the recovery, with an unchanged version. The lost data
-   * directories are marked as abandoned, so that they are never used again.
+   * Returns the placement table after the recovery. This method does not increase the table's
+   * version number. The lost data directories are marked as abandoned, so that they are never used
+   * again.
    *
    * <p>Each recovered group keeps its number of members in the table. One of them is its founding
    * member. The others are {@linkplain PlacementTable#isPlaceholder placeholders}, which are

@@ -82,9 +82,9 @@ public final class ClockBaseline {
    *     adopt the earliest value, so the value also identifies the baseline across nodes
    * @param trustedSince when the settling time of this baseline is over. The first baseline after
    *     the nodes start has no settling time and is trusted immediately
-   * @param start when the current period of this baseline started. This equals {@code
-   *     observedSince}, unless the clocks have switched to another baseline and later returned, in
-   *     which case it is the time of the return
+   * @param start equal to {@code observedSince}, unless the clocks have switched to another
+   *     baseline and later returned to this one. It is then the time of the return, so it
+   *     distinguishes the readings before the switch from those after the return
    */
   public record Baseline(
       @JsonProperty("offset") long origin,

@@ -76,10 +76,10 @@ public final class ClusterClock implements Extension {
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
   /**
-   * How long the cluster time must run without a further jump before a jump is accepted and the
-   * time is trusted again. A jump is accepted immediately if the clocks return to the previous
-   * baseline time, or if they match a baseline time that other nodes have long used (see {@link
-   * ClockBaseline}).
+   * How long the cluster time must run without a further jump before a jump is <em>accepted</em>,
+   * which means that the baseline time follows the jump and the time is trusted again. A jump is
+   * accepted immediately if the clocks return to the previous baseline time, or if they match a
+   * baseline time that other nodes have long used (see {@link ClockBaseline}).
    */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
@@ -177,9 +177,11 @@ public final class ClusterClock implements Extension {
   /**
    * The response of a time source to another node's request for its clock.
    *
-   * @param baselines the sender's current baseline, its previous baseline, and its candidate after
-   *     a jump (see {@link ClockBaseline}). Their origins are relative to the origin of the
-   *     sender's wall clock, because the sender's monotonic clock is meaningless to the receiver
+   * @param baselines the sender's baselines. A baseline is an origin from which the baseline time
+   *     is computed. The sender reports its current baseline, the baseline that it used before the
+   *     last accepted jump, and the origin after a jump that it has not accepted yet (see {@link
+   *     ClockBaseline}). These origins are relative to the origin of the sender's wall clock,
+   *     because the sender's monotonic clock is meaningless to the receiver
    */
   public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
 
@@ -355,9 +357,11 @@ public final class ClusterClock implements Extension {
 
   /**
    * Returns the time at which any node first observed the current baseline, as a baseline time in
-   * milliseconds since 1970. Returns the current time if there is no baseline yet. Unlike {@link
-   * Moment#baselineStart}, this time does not move forward when the clocks return to this baseline
-   * after an accepted jump.
+   * milliseconds since 1970. Returns the current time if there is no baseline yet.
+   *
+   * <p>Suppose that the clocks jump, the jump is accepted, and the clocks later return to the
+   * original baseline. {@link Moment#baselineStart} is then the time of the return, whereas this
+   * method still returns the time from before the jump.
    *
    * <p>Monotonic clocks have measured the whole period since the returned time, so that period has
    * really elapsed and is not the effect of a clock jump. The nodes pass the value on to each

@@ -72,11 +72,11 @@ final class IterationOrder {
   }
 
   /**
-   * Returns true if the container is a linked or sorted set or map. Version 0.3.0 of this library
-   * checked the order of no other sets and maps. So that an upgrade does not break a working
-   * application, {@link ReadBackComparison#differenceOfState} keeps that limitation if the
-   * application has configured a Jackson serializer for its state, instead of using this library's
-   * CBOR serializer.
+   * Returns true if the container is a linked or sorted set or map. These are the only sets and
+   * maps whose order version 0.3.0 of this library checked. {@link
+   * ReadBackComparison#differenceOfState} still checks only these if the application has configured
+   * a Jackson serializer for its state instead of this library's CBOR serializer. Otherwise, an
+   * upgrade could break a working application.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

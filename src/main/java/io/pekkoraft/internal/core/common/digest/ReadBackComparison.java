@@ -296,12 +296,14 @@ public final class ReadBackComparison {
    * current elements happen to be in the right order. Without this check, the result of the
    * comparison would depend on the hash codes of the elements.
    *
-   * <p>A JDK collection with fewer than two elements always passes. A command handler must not
-   * modify the state, so it copies a JDK collection into a class of its own choice before it adds
-   * an element. In contrast, adding to a persistent collection, such as a Scala {@code Set},
-   * returns a new collection of the same kind. The class of the deserialized copy then determines
-   * the position of all later elements. Such a copy must therefore be ordered whatever its size,
-   * and sorted if the original is sorted.
+   * <p>A JDK collection with fewer than two elements always passes, because the class of its copy
+   * does not affect the order of later elements. A command handler must not modify the state, so it
+   * moves the elements to a new collection of its own choice before it adds one.
+   *
+   * <p>In contrast, adding to a persistent collection, such as a Scala {@code Set}, returns a new
+   * collection of the same kind. The class of the deserialized copy then determines the position of
+   * all later elements. Such a copy must therefore be ordered whatever its size, and sorted if the
+   * original is sorted.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {

@@ -65,7 +65,8 @@ public final class StateDigest {
 
   /**
    * Like {@link #of(Serialization, Object, long)}, but for a state that has no Pekko serializer
-   * binding and is instead written as the type that its state machine declares.
+   * binding. Jackson writes such a state using {@code type}, the Java type that the state machine's
+   * class declares for its state.
    */
   public static OptionalLong of(
       Serialization serialization, DeclaredType type, Object state, long maxSize)

@@ -79,10 +79,10 @@ public final class DataDirectory {
    *
    * <p>The data directory is replaced by a temporary directory in two cases. The first is that the
    * setting {@link #TEMPORARY} is on. The second is that Pekko's default journal is the in-memory
-   * journal of the persistence test kit, and {@code wal.journal-plugin-id} is {@code auto}. The
-   * Raft peers then store their logs in that journal. The logs are lost when the actor system
-   * terminates, so the peers' snapshot files, which are in the data directory, must be deleted at
-   * the same time.
+   * journal of the persistence test kit, and {@code wal.journal-plugin-id}, which selects the
+   * journal for the Raft logs, is {@code auto}. The Raft peers then store their logs in the test
+   * kit's journal. The logs are lost when the actor system terminates, so the peers' snapshot
+   * files, which are in the data directory, must be deleted at the same time.
    */
   public static Config settingsOf(ActorSystem<?> system) {
     var config = system.settings().config();

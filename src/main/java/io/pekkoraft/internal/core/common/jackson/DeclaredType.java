@@ -17,9 +17,9 @@ import java.util.Optional;
  * of a generic supertype. For example, if a command class implements {@code Command<List<Phase>>},
  * its result is serialized as a {@code List<Phase>}.
  *
- * <p>An ordinary Pekko serializer binding does not work for such a value. Its class cannot
- * implement a marker interface such as {@code CborSerializable}, and does not reveal the type of
- * its elements at runtime.
+ * <p>An ordinary Pekko serializer binding does not work for such a value. The value's class (here a
+ * JDK list) cannot implement a marker interface such as {@code CborSerializable}, and does not
+ * reveal the type of its elements at runtime.
  *
  * <p>The value is stored as the only element of an array, because Jackson loses the type arguments
  * of a polymorphic value at the root of a document. Thread-safe.
@@ -79,8 +79,9 @@ public final class DeclaredType {
   /**
    * Returns true if the declared type provides type arguments for {@code content}, which the
    * runtime class of {@code content} does not reveal. The method first removes any {@code Optional}
-   * or {@code Option} wrappers from the declared type. It returns true if the remaining type is
-   * generic, and is either the class of {@code content} or a sealed type.
+   * or {@code Option} wrappers from the declared type. The remaining type must be generic. It must
+   * also be either the class of {@code content}, or a sealed type, in which case the class of
+   * {@code content} is expected to be one of its subtypes.
    *
    * @param content a value that has been unwrapped with {@link #contentOf}
    */

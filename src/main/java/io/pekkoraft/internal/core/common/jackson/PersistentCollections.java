@@ -325,8 +325,8 @@ final class PersistentCollections {
         DeserializationContext context, BeanProperty property) throws JsonMappingException {
       var types = context.getTypeFactory();
       // The key type or the element type may carry a custom deserializer from an annotation on the
-      // property. The type factory's cache ignores that deserializer, so remove it for the lookup
-      // and add it again afterward.
+      // property. The type factory's cache ignores such deserializers, so construct the type
+      // without them, and add them to the result afterward.
       var element = type.getContentType();
       var plainElement = element.withValueHandler(null);
       JavaType mutable =

@@ -170,8 +170,8 @@ public final class PlainValuesModule extends SimpleModule {
     /**
      * Replaces a sealed element type with {@code Object} where a property has its own serializer,
      * deserializer or converter for its elements, so that Jackson does not write subtype names.
-     * This is needed because the serializer of a collection ignores that {@link
-     * #findPropertyContentTypeResolver} has disabled subtype names.
+     * {@link #findPropertyContentTypeResolver} already disables these names, but that has no effect
+     * on the serializer of a collection.
      */
     @Override
     public JavaType refineSerializationType(

@@ -161,9 +161,10 @@ public final class CborValueSerializer extends JacksonSerializer {
    * data if the application has since changed a field to a PCollections type, so a failed read is
    * retried with support for PCollections.
    *
-   * <p>The result of the retry is used only if its class is bound to this serializer, as {@code
-   * CborSerializable} classes are. That can be checked only after the data has been read, because a
-   * Jackson migration may rename the class.
+   * <p>The fallback must not change how the application's other classes are read. The result of the
+   * retry is therefore used only if its class is bound to this serializer, as {@code
+   * CborSerializable} classes are. The binding can be checked only after the data has been read,
+   * because a Jackson migration may rename the class.
    */
   public Try<Object> deserialize(byte[] bytes, int serializerId, String manifest) {
     var result = extension().deserialize(bytes, serializerId, manifest);
@@ -265,8 +266,10 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   /**
-   * Returns a {@link DeclaredType} that uses this serializer's mapper, for the type argument that
-   * the class {@code owner} passes to its supertype {@code generic}.
+   * Returns a {@link DeclaredType}, which uses this serializer's mapper to read and write values of
+   * one type. That type is the type argument that the class {@code owner} passes to its supertype
+   * {@code generic}. For example, it is {@code List<String>} if {@code owner} implements {@code
+   * Command<List<String>>} and {@code generic} is {@code Command}.
    */
   public DeclaredType declaredType(Class<?> owner, Class<?> generic) {
     return new DeclaredType(objectMapper(), owner, generic);

@@ -145,8 +145,7 @@ public abstract class DirectJournal extends AsyncWriteJournal {
               event.sender());
         }
         answered++;
-        // An envelope that is not a write is Pekko's marker for a deferred handler, and is sent
-        // back.
+        // The else branch handles Pekko's marker for a deferred handler, which is simply sent back.
       } else {
         actor.tell(
             new JournalProtocol.LoopMessageSuccess(envelope.payload(), instance),

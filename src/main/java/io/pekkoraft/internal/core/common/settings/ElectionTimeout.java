@@ -38,8 +38,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   /**
    * Returns the additional time that a peer waits before it becomes a candidate, if {@code rank}
    * voters have a higher priority than the peer (see {@link LeaderPriorities}). The delay is {@code
-   * rank} times the difference between {@code max} and {@code min}. It is capped at {@code max}, so
-   * that a group soon has a leader when its preferred peers are down.
+   * rank} times the difference between {@code max} and {@code min}, so that the random timeouts of
+   * different ranks do not overlap. However, the delay is capped at {@code max}, so that a group
+   * soon has a leader when its preferred peers are down.
    */
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
@@ -55,11 +56,13 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * different times, so that an earlier candidate can win the election before the next one starts.
    *
    * <p>The delay is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
-   * candidate, plus a random time of up to an eighth of {@code min}.
+   * candidate, plus a random time of up to an eighth of {@code this.min}. The random time is
+   * shorter than the interval between two candidates, so it does not change their order.
    *
    * @param initialWait the time for which even the first candidate waits
    * @param place the number of peers that become candidates before this peer
-   * @param current the election timeout in use, which may have been extended on a busy machine
+   * @param current the election timeout in use, which is this timeout after any extension on a busy
+   *     machine
    */
   public Duration staggeredDelay(
       Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {
@@ -102,7 +105,8 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * Returns the value of {@code min} that is needed to tolerate a running peer that sends no
-   * message for the duration {@code silence}. The result is twice that duration.
+   * message for the duration {@code silence}. The result is twice that duration, which leaves a
+   * margin for a longer silence.
    */
   private static Duration requiredMin(Duration silence) {
     return silence.plus(silence);

@@ -57,8 +57,8 @@ import java.util.function.BiFunction;
  *     peers must first open their journals, and a new group waits for all its nodes
  * @param maxSubscribers the maximum number of subscriptions of an actor system. A subscriber
  *     receives the values that a state machine publishes. The subscriber sends polls, which wait at
- *     a peer for new values. A peer also rejects new subscriptions while this number of polls is
- *     waiting
+ *     a peer for new values. The same number also limits the waiting polls: a peer at which that
+ *     many polls are waiting rejects new subscriptions
  * @param subscriptionTimeout how long a subscription stays active while no peer answers its polls
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
  * @param stateCheckInterval how often the peers compare the states of their state machines while

@@ -260,7 +260,7 @@ public record PeerSettings(
    *     {@code RaftGroup} has spawned its peers and before it has found its first leader
    * @param resendAfter how long a {@code RaftClient} waits for a reply before it resends a request,
    *     and how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while it
-   *     searches for the leader. This is an internal limit of 1 second
+   *     searches for the leader. It is 1 second, and only tests can change it
    */
   public record Client(Duration timeout, Duration startTimeout, Duration resendAfter) {
 

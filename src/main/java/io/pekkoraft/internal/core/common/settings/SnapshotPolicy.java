@@ -11,10 +11,10 @@ import java.util.function.DoubleSupplier;
  * proportion to the size of the last snapshot, which keeps the cost per command constant (thesis
  * §5.1.3).
  *
- * <p>A snapshot is due when the applied entries reach {@code minEntries} and one of the two
- * thresholds that {@code maxEntries} and {@code maxBytes} define. Each peer multiplies both
- * thresholds by its own {@link #intervalFactor}, so that the peers take their snapshots at
- * different times.
+ * <p>The <em>applied entries</em> are the entries that the peer has applied since its last
+ * snapshot. A snapshot is due when they reach both {@code minEntries} and one of the two thresholds
+ * that {@code maxEntries} and {@code maxBytes} define. Each peer multiplies both thresholds by its
+ * own {@link #intervalFactor}, so that the peers take their snapshots at different times.
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
  *     minEntries}. If the last snapshot is larger than 1 MiB, the threshold is this number of
@@ -42,8 +42,7 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * The total size of the applied entries at or above which {@code minEntries} is multiplied by the
    * peer's {@link #intervalFactor}. The value is the default of {@code maxBytes} multiplied by
-   * {@link #MIN_INTERVAL_FACTOR}. With that default, fewer bytes of entries cannot reach the size
-   * threshold of any peer.
+   * {@link #MIN_INTERVAL_FACTOR}. With that default, no peer has a size threshold below this value.
    */
   private static final long LARGE_LOG_BYTES = 16 << 20;
 

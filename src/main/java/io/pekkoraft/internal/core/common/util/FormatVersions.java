@@ -18,8 +18,9 @@ public record FormatVersions(int oldest, int newest) {
   public static final FormatVersions SUPPORTED = new FormatVersions(9, 9);
 
   /**
-   * The format version of release 0.3.0, which is the oldest version that can be read. Older format
-   * versions were never published, and there is no upgrade from them.
+   * The format version of release 0.3.0, which is the oldest version that can be read. Releases
+   * 0.1.0 and 0.2.0 were never published. Their data has to be exported with 0.2.0 and then
+   * imported.
    */
   private static final int FIRST_PUBLISHED = 8;
 
@@ -78,9 +79,11 @@ public record FormatVersions(int oldest, int newest) {
   }
 
   /**
-   * Throws like {@link #require} if {@code version} is newer than this range, but accepts every
-   * older version. This check is for stored data that an upgraded cluster has taken over from an
-   * earlier release, and that may still carry the format version of that release.
+   * Throws like {@link #require} if {@code version} is newer than this range. Unlike {@code
+   * require}, this method has no lower limit. It is meant for individual records inside a data
+   * directory, such as the table of replica locations, where the only risk is that this release
+   * drops fields that a newer release has added. Data that is too old is rejected earlier, when the
+   * data directory as a whole is checked.
    */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));

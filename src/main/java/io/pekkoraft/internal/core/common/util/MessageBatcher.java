@@ -32,8 +32,8 @@ public final class MessageBatcher<T> {
    * Creates a batcher for one actor.
    *
    * @param send the function that sends a batch to the actor. The actor must call {@link
-   *     Batch#take} on the batch. The messages of a batch stay in memory until that batch or a
-   *     later batch is taken
+   *     Batch#take} on the batch. Each batch refers to the batch before it, so the messages of a
+   *     batch stay in memory until that batch or a later batch is taken
    */
   public MessageBatcher(Consumer<Batch<T>> send) {
     this.send = send;

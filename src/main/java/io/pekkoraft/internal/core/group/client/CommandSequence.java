@@ -12,7 +12,8 @@ import java.util.function.LongFunction;
  * <p>The group applies a command only after its predecessor, and rejects a command that arrives too
  * early. If each rejected command were retried on its own timer, most retries would arrive too
  * early again. Therefore the {@link RequestRetrier} retries only the oldest unanswered command.
- * After each attempt, the later commands are sent to the same leader (go-back-N, as in TCP).
+ * Whenever it sends that command to a leader, this class sends the later commands after it to the
+ * same leader (go-back-N, as in TCP).
  *
  * <p>For example, commands 5 to 9 are in flight, and the leader rejects 6 because it is overloaded.
  * Commands 7 to 9 now arrive too early, so they are rejected too. When 5 is answered, the client

@@ -55,9 +55,9 @@ final class PeerChoice {
 
   /**
    * Returns the peer to ask next. The order of preference is the leader, the peer that was asked
-   * last, and then the other peers in turn. A peer that has recently failed to answer is chosen
-   * only as a last resort. Returns empty if no peers are known or all peers are in a backoff
-   * period.
+   * last, and then the other peers in turn. A peer in {@link #backoffUntil} is never chosen, and a
+   * peer in {@link #suspectUntil} is chosen only as a last resort. Returns empty if no peers are
+   * known or all peers are in a backoff period.
    */
   Optional<PeerId> next(long now) {
     backoffUntil.values().removeIf(until -> now - until >= 0);

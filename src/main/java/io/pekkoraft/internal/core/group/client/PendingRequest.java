@@ -64,7 +64,8 @@ public final class PendingRequest<A> {
 
     /**
      * Retries after {@code NotLeader} or {@code OutcomeUnknown}. Intended for requests that change
-     * nothing.
+     * nothing. Unlike {@link #UNTIL_DEADLINE}, this policy does not retry after {@code Overloaded},
+     * or merely because a reply is late.
      */
     IDEMPOTENT,
 
@@ -173,9 +174,10 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Returns true if the request may be sent only to a peer that is known to lead. Other requests
-   * may be sent to a peer that might lead, in order to find the leader. If that peer does not
-   * answer, the outcome is unknown, and the policy {@link Retry#AT_MOST_ONCE} would forbid a retry.
+   * Returns true if the request may be sent only to a peer that is known to lead. This applies to
+   * requests for the leader with the policy {@link Retry#AT_MOST_ONCE}. If such a request were sent
+   * to a guessed leader that does not answer, its outcome would be unknown, and the policy would
+   * forbid a retry.
    */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;

@@ -212,12 +212,12 @@ public final class RequestRetrier {
 
   /**
    * Searches for the leader by sending {@code GetMembers}, which changes nothing and which only a
-   * leader can serve. The caller's {@code request} has the policy {@link Retry#AT_MOST_ONCE}, and
-   * is therefore not used for the search. If that request went to a peer that does not answer, its
-   * outcome would be unknown and it could not be retried, even if that peer does not lead.
+   * leader can serve. The caller's {@code request} cannot be used for the search, because it has
+   * the policy {@link Retry#AT_MOST_ONCE}. Suppose that it were sent to a peer that does not
+   * answer. Its outcome would then be unknown, so it could not be retried with another peer.
    *
    * <p>If a search is already running and was last rejected with {@link Overloaded}, {@code
-   * request} fails with that error.
+   * request} fails with that error, as it would if it had been rejected itself.
    */
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
@@ -364,10 +364,11 @@ public final class RequestRetrier {
   }
 
   /**
-   * Returns the delay before the next attempt after a {@code NotLeader} reply, in nanoseconds. A
-   * request for the leader with the policy {@link Retry#AT_MOST_ONCE} is sent only to a peer that
-   * is known to lead. Such a request backs off after repeated rejections, because a leader that is
-   * transferring its leadership rejects commands with {@code NotLeader} until the transfer ends.
+   * Returns the delay before the next attempt after a {@code NotLeader} reply, in nanoseconds. For
+   * a request that needs the leader, the delay is normally zero. The exception is a request with
+   * the policy {@link Retry#AT_MOST_ONCE}, which is sent only to a peer that is known to lead. Such
+   * a request backs off after repeated rejections, because a leader that is transferring its
+   * leadership rejects commands with {@code NotLeader} until the transfer ends.
    */
   private long delayAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) { // Ask each peer once without a delay, and then back off.

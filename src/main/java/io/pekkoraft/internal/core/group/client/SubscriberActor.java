@@ -134,7 +134,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   private enum Timer {
     RETRY,
-    /** Fails the subscription, because no peer has served it within the timeout. */
+    /**
+     * Fails the subscription, because no peer has served it in time. The limit is {@code
+     * start.timeout()} for opening the subscription, and the configured timeout for notifications
+     * afterward.
+     */
     GIVE_UP,
     /**
      * Fails the subscription, because the {@link GapSearch} has not found a peer that can deliver

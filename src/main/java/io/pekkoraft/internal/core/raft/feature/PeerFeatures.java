@@ -86,8 +86,9 @@ public final class PeerFeatures {
    *
    * @param forgetLeader makes the peer a follower that has no known leader
    * @param mayBeInterimLeader returns true if the peer could be elected now, but could not serve
-   *     clients as the leader, for example because it has lost its snapshot; see {@link
-   *     FollowerRepair}
+   *     clients as the leader, for example because it has lost its snapshot. If such a peer has
+   *     entries that the other voters are missing, {@link FollowerRepair} lets it campaign, so that
+   *     it can replicate them and then give up leadership
    * @param campaign makes the peer a pre-candidate
    */
   public PeerFeature ofFollower(
@@ -158,9 +159,9 @@ public final class PeerFeatures {
    */
   public void onPeerStart() {
     // Keep the full timeout while the peer is bound by its promise to a leader not to vote or
-    // become a candidate (see LeasePromise). This applies even to the only voter, because a leader
-    // that has been removed from the group may still answer reads on the strength of that promise
-    // (thesis §6.4.1).
+    // become a candidate (see LeasePromise). This applies even if the peer is now the only voter.
+    // The leader that received the promise may have been removed from the group, and may still
+    // answer reads on the strength of that promise (thesis §6.4.1).
     if (!peer.leasePromise().isValid()) {
       staggeredElection().shortenFirstTimeout();
     }

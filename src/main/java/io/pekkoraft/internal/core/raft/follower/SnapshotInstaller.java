@@ -31,12 +31,13 @@ import java.util.Optional;
  * replaces the follower's state in one step. {@link SnapshotReceiver} decides which chunks to
  * accept and what to reply.
  *
- * <p>A state machine that keeps its data on disk ({@link DiskState}), as the event store (this
- * library's replicated Pekko Persistence journal) does, needs an additional step. Its snapshot is
- * tiny and does not contain the data, so the follower can install the snapshot only if its own data
- * is at least as new as the snapshot. If the data is older, the follower requests a <em>copy</em>
- * of the data from another node, which is transferred outside Raft. The leader keeps offering
- * snapshots, and the follower postpones each offer until the copy has caught up.
+ * <p>An additional step is needed for a state machine that keeps its data on disk ({@link
+ * DiskState}), such as the event store (this library's replicated Pekko Persistence journal). The
+ * snapshot of such a state machine is tiny and does not contain the data, so the follower can
+ * install the snapshot only if its own data is at least as new as the snapshot. If the data is
+ * older, the follower requests a <em>copy</em> of the data from another node, which is transferred
+ * outside Raft. The leader keeps offering snapshots, and the follower postpones each offer until
+ * the copy has caught up.
  */
 public final class SnapshotInstaller {
   private final PeerContext context;

@@ -67,8 +67,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * after a restart.
  *
  * <p>A group that was deliberately deleted on this node may still be running on other nodes. The
- * peer ignores a mismatch that such a group reports, and waits until the other founding members
- * have deleted that group too.
+ * peer ignores a mismatch that such a group reports, so that it can still be a founding member of
+ * the replacement. It waits until the other founding members have deleted the old group too.
  */
 public final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -223,10 +223,10 @@ public final class GroupFormation {
    * therefore stops waiting for such a member, provided that the remaining founding members are a
    * quorum.
    *
-   * <p>The members that are no longer awaited are still voters in the initial configuration. If
-   * they bootstrapped a second group, both groups would therefore have the same voters. Any two
-   * quorums of these voters share a member, and a member belongs to only one group. So at most one
-   * of the groups can have a quorum.
+   * <p>This cannot lead to two working groups. The members that are no longer awaited are still
+   * voters in the initial configuration. If they bootstrapped a second group, both groups would
+   * have the same voters. Any two quorums of these voters share a member, and a member belongs to
+   * only one group. So at most one of the groups can have a quorum.
    *
    * <p>This does not protect the entries of an earlier group. If all awaited members and this peer
    * have lost their disks, a member that is no longer awaited may hold the only copy of

@@ -182,8 +182,9 @@ public final class OtherGroupDetector {
    */
   public void onDiscoveryRequest(DiscoverGroup request) {
     // The request indicates a problem only if this peer is configured with the same founding
-    // members as the sender, but its group was bootstrapped with different founding members.
-    // Otherwise the sender may simply be a founding member that has been removed from the group.
+    // members as the sender, but this peer's group was bootstrapped with different founding
+    // members. Otherwise the sender may simply be a founding member that has been removed from the
+    // group.
     if (wasFoundedByOthers()
         && !request.founders().equals(Configuration.NONE)
         && request.founders().voters().equals(context.founders().voters())) {

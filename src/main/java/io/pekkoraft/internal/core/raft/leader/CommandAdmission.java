@@ -155,10 +155,11 @@ public final class CommandAdmission {
   /**
    * Rejects a command if the state machine's pending timers exceed their total size limit. A
    * pending timer holds a command that the state machine has scheduled for later, and every peer
-   * keeps these timers in memory. The leader checks this limit before it appends the command. The
-   * limit cannot be checked when the command is applied, because the size depends on the
-   * serializers. The peers might compute different sizes, and so reach different outcomes for the
-   * same command.
+   * keeps these timers in memory.
+   *
+   * <p>Only the leader checks this limit, before it appends the command. If each peer checked it
+   * when applying the command, the peers could reach different outcomes, because their serializers
+   * might produce different sizes.
    */
   private void requireCapacityForTimers() {
     var timers = applier.runtime().timers();

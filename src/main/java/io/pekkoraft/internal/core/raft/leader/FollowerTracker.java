@@ -25,8 +25,8 @@ import org.slf4j.event.Level;
  * {@linkplain HeartbeatRounds heartbeat round} it has answered, and when. A heartbeat round is a
  * set of messages that carry the same number, which the followers return in their replies. The
  * leader uses this information to commit entries, to confirm reads, and to detect that it has lost
- * its quorum. Learners count as followers, and so do peers that are being added or notified of
- * their removal. This class sends no messages.
+ * its quorum. Learners count as followers. So do peers that are being added, and removed peers that
+ * the leader is still notifying of their removal. This class sends no messages.
  *
  * <p>A follower's <em>silence</em> is the time since it last answered a new heartbeat round.
  * Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while the
@@ -290,9 +290,10 @@ public final class FollowerTracker {
 
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
-   * when other voters fail. Called on each heartbeat tick. For each voter that has answered since
-   * the previous tick, this method tells {@link LeaderContact#followerAnswered} how long the voter
-   * had been silent at that tick. That call can extend the election timeout to cover such delays.
+   * when other voters fail. Called on each heartbeat tick. If a voter has answered since the
+   * previous tick, its silence at the previous tick shows how late the answer was. This method
+   * passes that silence to {@link LeaderContact#followerAnswered}, which can extend the election
+   * timeout so that equally late answers arrive in time.
    */
   public void adaptElectionTimeout() {
     var current = silence();

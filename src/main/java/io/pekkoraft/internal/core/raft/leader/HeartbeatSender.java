@@ -130,12 +130,12 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Sends a heartbeat round to the followers that {@link QuorumFirst} does not defer, or to all
-   * followers if the remaining peers are not a quorum. Followers are deferred only while the leader
-   * is busy. A round to a deferred follower would carry the entries that the follower is missing,
-   * so each round that confirms a read would cause a disk write on that follower. If a follower
-   * that was asked does not answer, the next regular heartbeat, which goes to all followers,
-   * provides the quorum of replies instead.
+   * Sends a heartbeat round to the followers that {@link QuorumFirst} does not defer. If these
+   * followers and the leader are not a quorum, the round goes to all followers. Followers are
+   * deferred only while the leader is busy. A round to a deferred follower would carry the entries
+   * that the follower is missing, so each round that confirms a read would cause a disk write on
+   * that follower. If a follower that was asked does not answer, the next regular heartbeat, which
+   * goes to all followers, provides the quorum of replies instead.
    */
   void sendRoundWithoutDeferredFollowers() {
     var asked = new TreeSet<>(followers.all().keySet());

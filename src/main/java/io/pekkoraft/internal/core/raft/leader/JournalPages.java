@@ -32,7 +32,7 @@ final class JournalPages {
   /**
    * A range of entries that was read from the journal for one follower.
    *
-   * @param requested the index of the entry for which the page was read
+   * @param requested the index of the first entry that the follower needed when the read started
    * @param entries the entries of the page. Once all of them have been sent, they are discarded and
    *     only the position of the last entry is kept, because heartbeats to the follower name that
    *     position as their preceding entry
@@ -74,9 +74,9 @@ final class JournalPages {
 
   /**
    * Starts to read the follower's next entries from the journal, unless they are already in memory
-   * or being read. No read starts while two pages are unacknowledged by the follower. This bounds
-   * the data in flight, which matters because a restarted node catches up in all its groups at
-   * once.
+   * or being read. No read starts while the follower has yet to acknowledge entries from two pages
+   * that were sent to it. This bounds the data in flight, which matters because a restarted node
+   * catches up in all its groups at once.
    */
   void readIfNeeded(PeerId follower, Progress progress) {
     var next = progress.next();

@@ -421,9 +421,10 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Lets the sender of a discovery request join this group if it is being added as a voter or is a
-   * learner. A peer that belongs to no group yet sends such requests to find its group. If a new
-   * voter has changed its incarnation while catching up, the membership change fails.
+   * Handles a discovery request, which a peer sends while it does not know its group yet. The
+   * sender may join this group if it is being added as a voter, or if the leader's configuration
+   * lists it as a learner. If a new voter has changed its incarnation while catching up, the
+   * membership change fails.
    *
    * @return true if the sender is admitted
    */

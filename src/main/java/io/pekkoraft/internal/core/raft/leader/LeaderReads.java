@@ -38,10 +38,12 @@ public final class LeaderReads {
   /**
    * The load at which a heartbeat round for reads is sent only to as many followers as a quorum
    * needs, which saves CPU time. The load is the number of reads in this round and the previous
-   * round together. Under a lower load, latency matters more, so the round is sent to all
-   * followers, and the fastest replies confirm it. That round omits only <em>deferred</em>
-   * followers: slow followers to which a busy leader sends new entries only with the next periodic
-   * heartbeat (see {@code QuorumFirst}).
+   * round together.
+   *
+   * <p>Under a lower load, latency matters more. The round is then sent to every follower that is
+   * not <em>deferred</em>, and the fastest replies confirm it. A deferred follower is a slow
+   * follower to which a busy leader sends new entries only with the next periodic heartbeat (see
+   * {@code QuorumFirst}).
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 

@@ -67,10 +67,11 @@ final class LeaderRetention {
    * Makes the journal retain the entries after the current snapshot until {@code follower} has
    * caught up with the leader's in-memory log.
    *
-   * <p>Nothing is pinned if the snapshot fits into one chunk, because sending another such snapshot
-   * costs less than retaining entries beyond {@code keep-size}. The exception is a state machine
-   * that keeps its data on disk, outside its snapshots. Its snapshot is small, but the follower may
-   * first have to copy that data from another node, which can take long.
+   * <p>Entries are pinned only if the transfer may take long, because sending another small
+   * snapshot costs less than retaining entries beyond {@code keep-size}. A transfer may take long
+   * if the snapshot has more than one chunk. It may also take long if the state machine keeps its
+   * data on disk, outside its snapshots, because the follower may first have to copy that data from
+   * another node.
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {

@@ -63,10 +63,14 @@ public final class LeaderSnapshots {
 
   /**
    * The followers that have replied {@link Decision#COPYING}: they are copying their on-disk data
-   * from another node, and are offered each newer snapshot. A follower leaves this set when it
-   * replies {@link Decision#BEHIND}, which means that its copy has not started or has almost
-   * finished. That follower is offered the same snapshot again, so that its data can catch up with
-   * the snapshot.
+   * from another node, and are offered each newer snapshot.
+   *
+   * <p>A follower leaves this set when it replies {@link Decision#BEHIND}. That reply means that
+   * the follower's data is older than the offered snapshot, but that no long copy is running.
+   * Either the copy has not started yet, or it only has to fetch the latest writes. The follower
+   * can install a snapshot only when its data is at least as new as that snapshot. The leader
+   * therefore repeats the same offer, because each newer snapshot would move the target that the
+   * copy has to reach.
    */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
@@ -213,8 +217,9 @@ public final class LeaderSnapshots {
     if (decision == Decision.BEHIND) {
       copying.remove(reply.from());
     } else if (decision == Decision.COPYING && copying.add(reply.from())) {
-      // Take a new snapshot to offer. The data that the follower is copying already reflects the
-      // applied entries, so a newer snapshot saves sending these entries from the log as well.
+      // Take a new snapshot to offer. The data that the follower is copying will reflect the
+      // entries that this leader has applied so far. With an older snapshot, the leader would have
+      // to send these entries from the log as well.
       snapshots.renew();
     }
     sendNextChunks(reply.from(), sender);
@@ -238,9 +243,10 @@ public final class LeaderSnapshots {
    * LeaderMembership} keeps waiting for a new voter while this method returns true and that peer
    * still answers heartbeats.
    *
-   * <p>A follower whose copy has stalled still answers heartbeats, but stops answering the snapshot
-   * transfer. Its copy no longer counts as disk work once the transfer has been unanswered for more
-   * than two resend intervals, so a single lost message is not mistaken for a stall.
+   * <p>A follower whose copy has stalled still answers heartbeats, but signals the stall by
+   * deliberately not answering the snapshot transfer. Its copy no longer counts as disk work once
+   * the transfer has been unanswered for more than two resend intervals, so a single lost message
+   * is not mistaken for a stall.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);

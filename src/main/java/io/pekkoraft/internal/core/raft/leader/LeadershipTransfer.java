@@ -245,9 +245,10 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Reports the outcome of the current transfer, because this peer no longer leads. The transfer
-   * counts as completed if {@code TimeoutNow} was sent and {@link #quorumLost} has not been called
-   * since. Otherwise it counts as superseded.
+   * Reports the outcome of the current transfer, because this peer no longer leads. The outcome is
+   * {@code COMPLETED} if {@code TimeoutNow} was sent and {@link #quorumLost} has not been called
+   * since. Otherwise it is {@code SUPERSEDED}, which means that the peer lost its leadership for a
+   * reason other than the transfer.
    */
   public void abandon() {
     currentTransfer.ifPresent(

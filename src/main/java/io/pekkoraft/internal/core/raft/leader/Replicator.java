@@ -30,14 +30,14 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
  * further entries without waiting for a reply (thesis §10.2.2).
  *
  * <p>New entries are collected in batches. Each batch is <em>staged</em>, which means that it is
- * added to the next write to the leader's own disk. The batch is sent to the followers without
- * waiting for that write (thesis §10.2.1).
+ * added to the next write to the leader's journal, which stores the log on the leader's own disk.
+ * The batch is sent to the followers without waiting for that write (thesis §10.2.1).
  *
  * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
  * no longer in memory receives entries that are read from the journal, or a snapshot ({@link
  * FollowerCatchUp}). Second, the busy leader of a group of the event store (this library's
- * replicated Pekko Persistence journal) may <em>defer</em> its slowest followers: they receive new
- * entries only with the next heartbeat, and so write fewer and larger batches ({@link
+ * replicated storage for persistent actors) may <em>defer</em> its slowest followers: they receive
+ * new entries only with the next heartbeat, and so write fewer and larger batches ({@link
  * QuorumFirst}). Deferring only delays messages, so it does not affect safety.
  */
 public final class Replicator {
@@ -62,9 +62,9 @@ public final class Replicator {
   private int unbatchedBytes;
 
   /**
-   * The group's elapsed time, in milliseconds, in the last entry timestamp that this leader has
-   * appended; -1 before the leader's first entry. The elapsed time is the time that the group's
-   * leaders have measured with their monotonic clocks; see {@link EntryTimestamp}.
+   * The elapsed time in the last {@link EntryTimestamp} that this leader has appended, or -1 before
+   * the leader's first entry. The elapsed time is the number of milliseconds that the group's
+   * successive leaders have measured with their monotonic clocks.
    */
   private long lastStampMillis = -1;
 
@@ -164,10 +164,14 @@ public final class Replicator {
   }
 
   /**
-   * Returns {@code entry} with an {@link EntryTimestamp} if it needs one. A busy leader appends
-   * hundreds of entries per millisecond, so only the first entry of each millisecond is given a
-   * timestamp. An entry that fires a state machine's wall-clock timer arrives with a timestamp. It
-   * keeps its wall-clock time, and only its elapsed time is updated.
+   * Returns {@code entry} with an {@link EntryTimestamp} if it needs one. A timestamp consists of
+   * the group's elapsed time and the wall-clock time. A busy leader appends hundreds of entries per
+   * millisecond, so only the first entry of each millisecond is given a timestamp.
+   *
+   * <p>The caller has already set a timestamp if the entry fires a timer that the state machine
+   * scheduled for a wall-clock instant. This method then keeps the wall-clock time, and updates
+   * only the elapsed time. Reading the wall clock again would be wrong: the clock may have jumped
+   * back, and the state machine would then see a time before the timer's instant.
    */
   private LogEntry stamped(LogEntry entry) {
     var nowMillis = state.clock().nowMillis();
@@ -305,9 +309,9 @@ public final class Replicator {
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
     // If the entry before nextIndex is no longer in memory, the message names the position just
-    // before the first entry in memory instead. Such a message is always a heartbeat without
-    // entries. The follower normally rejects it, but even a rejection shows that the follower still
-    // follows this leader.
+    // before the first entry in memory instead. This happens only for a heartbeat, because
+    // canSendEntries lets no entries be sent in this situation. The follower normally rejects the
+    // heartbeat, but even a rejection shows that the follower still follows this leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(

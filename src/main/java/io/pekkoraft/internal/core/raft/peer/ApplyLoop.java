@@ -50,8 +50,8 @@ public final class ApplyLoop {
    * #catchUpTarget()}: the index that this peer has to apply before its status reports it as caught
    * up. The target is the first announced commit index, and moves to a later commit index only if
    * this peer lags far behind, because a healthy follower usually lags a little. If this peer's
-   * disk is full, any lag moves the target. That lag will persist, because the leader normally
-   * stops sending entries to a follower with a full disk.
+   * disk is full, even a small lag moves the target, because that lag will persist: the leader
+   * normally stops sending entries to a follower with a full disk.
    */
   public void recordLeaderCommit(LogIndex committed) {
     var lag = committed.value() - applier.lastApplied().value();

@@ -89,9 +89,9 @@ public final class LeaderContact {
 
   /**
    * Records a message from a leader of an older term. If that leader is the last one that this peer
-   * has heard from, the time since its previous message is recorded as a delay. The exception is a
-   * silence that even the maximum extension of the election timeout would not cover, which suggests
-   * that the leader was disconnected rather than slow.
+   * has heard from, the time since its previous message is recorded as a delay. No delay is
+   * recorded if even the maximum extension of the election timeout would not cover that time. Such
+   * a long silence suggests that the leader was disconnected rather than slow.
    */
   public void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);

@@ -60,8 +60,8 @@ public final class PeerContext {
   }
 
   /**
-   * Returns the founding members (the initial configuration) with which this peer was started. They
-   * come from the current start of the peer, not from its journal, so they may differ from the
+   * Returns the founding members (the initial configuration) that were passed to this peer when it
+   * was last started. They are not read from the peer's journal, so they may differ from the
    * members that actually bootstrapped the peer's group.
    */
   public Configuration founders() {

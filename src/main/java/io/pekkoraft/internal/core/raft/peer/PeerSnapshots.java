@@ -203,10 +203,12 @@ public final class PeerSnapshots {
   /**
    * Returns whether a restart would replay entries under rules that are no longer in effect. The
    * rules by which commands are applied change when the group switches to a new version of its
-   * state machine, and after an upgrade from release 0.3.0 of this library; see {@link
-   * Applier#rulesChangedAt}. If they have changed since the last snapshot, the peer takes a
-   * snapshot at once, so that it never has to replay those entries and the next release can remove
-   * the code for the old rules.
+   * state machine. They also change after an upgrade from release 0.3.0 of this library, because
+   * commands that a leader of that release appended are applied as that release applied them.
+   *
+   * <p>If the rules have changed since the last snapshot, the peer takes a snapshot at once. It
+   * then never has to replay those entries, and the next release can remove the code for the old
+   * rules.
    */
   private boolean needsFormerRules() {
     return applier.rulesChangedAt().isAfter(lastIncludedIndex());
@@ -217,10 +219,9 @@ public final class PeerSnapshots {
    * its data on disk, outside its snapshots (see {@code DiskState}). The entries remain in the
    * journal. A snapshot would also free the memory, but would force the data to be flushed to disk.
    *
-   * <p>Nothing is removed while a snapshot is being taken. When that snapshot is complete, the
-   * journal records the base of the log (the position before its first entry in memory), and treats
-   * the entries through the base as replaced by the snapshot. Removing entries in the meantime
-   * could move the base past the last entry that the new snapshot includes.
+   * <p>Nothing is removed while a snapshot is being taken. When the snapshot is complete, the
+   * journal records that it replaces all entries that are no longer in memory. If entries were
+   * removed in the meantime, the snapshot might not include all of them.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {
@@ -418,8 +419,10 @@ public final class PeerSnapshots {
 
   /**
    * Returns the memory usage in bytes at which this peer, as a follower, rejects entries if it
-   * cannot free memory. The limit is higher than the {@linkplain #leaderMemoryLimit leader's
-   * limit}, so that the entries which the leader has accepted can still be committed.
+   * cannot free memory. The limit is seven eighths of the memory budget that is available to this
+   * peer, or three quarters if the last snapshot failed or the peer cannot apply entries. It is
+   * normally higher than the {@linkplain #leaderMemoryLimit leader's limit}, so that the entries
+   * which the leader has accepted can still be committed.
    */
   public long followerMemoryLimit() {
     return context.memory().available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7);
@@ -540,8 +543,9 @@ public final class PeerSnapshots {
 
   /**
    * Deletes all snapshot files except the snapshot in effect and the snapshots in {@code sending}.
-   * Does nothing while the journal may not name the snapshot in effect durably yet; {@link
-   * #deleteSuperseded} deletes the files later.
+   * Does nothing if a new snapshot was just put into effect, because a restart needs the previous
+   * snapshot until the journal durably names the new one. {@link #deleteSuperseded} then deletes
+   * the files later.
    */
   public void keepOnly(Collection<SnapshotMeta> sending) {
     if (supersedingEvent > 0) {

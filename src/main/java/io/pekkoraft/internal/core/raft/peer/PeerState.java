@@ -253,8 +253,9 @@ public final class PeerState {
   }
 
   /**
-   * Returns the clock that provides this peer's lower bound of the group's elapsed time, which is
-   * the time that the group's leaders have measured with their monotonic clocks.
+   * Returns the clock that estimates the group's elapsed time, on which the delays of the state
+   * machine's timers are based. The group's leaders measure this time with their monotonic clocks,
+   * and write it into the log entries. This peer's estimate is a lower bound.
    */
   public ElapsedClock clock() {
     return clock;

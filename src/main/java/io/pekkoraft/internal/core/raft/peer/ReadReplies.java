@@ -36,8 +36,10 @@ public final class ReadReplies {
   }
 
   /**
-   * Registers a query class that the peer answers itself with {@code answer}, instead of passing
-   * the query to the state machine.
+   * Registers a query class that the peer answers itself, instead of passing the query to the state
+   * machine.
+   *
+   * @param answer supplies the result of each such query
    */
   public void serve(Class<? extends Query<?>> type, Supplier<Object> answer) {
     ownQueries.put(type, answer);

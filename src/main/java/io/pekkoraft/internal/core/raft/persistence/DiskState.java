@@ -119,8 +119,8 @@ public interface DiskState {
    * the follower cannot install until it has the data. A copy that is already in progress
    * continues.
    *
-   * @param leader the source for a new copy. A copy that is in progress uses this peer only after
-   *     giving up on its current source
+   * @param leader the source for a new copy. A copy that is in progress switches to {@code leader}
+   *     only after giving up on its current source
    */
   void requestCopy(PeerId leader);
 

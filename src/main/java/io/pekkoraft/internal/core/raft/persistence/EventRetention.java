@@ -15,7 +15,8 @@ import java.util.Deque;
  *   <li>the first event that contains an entry that is still in the log
  *   <li>the last {@link PeerEvent.Compacted} event, which records the current snapshot
  *   <li>the first event that has lost all its entries to truncations that happened after the last
- *       {@code Compacted} event
+ *       {@code Compacted} event. A replay repeats these truncations, and needs the entries that
+ *       they remove
  * </ul>
  */
 final class EventRetention {

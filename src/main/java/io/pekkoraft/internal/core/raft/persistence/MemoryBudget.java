@@ -20,10 +20,11 @@ import org.apache.pekko.actor.typed.Extension;
  * budget, it would also block the other groups on its node, such as those of the replicated journal
  * and the distributed locks. Each peer may therefore fill only a part of the memory that the other
  * peers leave {@linkplain Account#available available}, and only its own group rejects commands
- * when it reaches that limit. For a leader whose snapshots fail, that part is one half. With a
- * budget of 128 MiB, such a leader rejects commands once it holds 64 MiB, and a second such leader
- * once it holds 32 MiB. Network switches share their buffers in the same way (Choudhury and Hahne,
- * "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", 1998).
+ * when it reaches that limit. For a leader, that part is normally three quarters, and one half if
+ * its snapshots fail. With a budget of 128 MiB, a leader whose snapshots fail rejects commands once
+ * it holds 64 MiB, and a second such leader once it holds 32 MiB. Network switches share their
+ * buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory
+ * Packet Switches", 1998).
  *
  * <p>This class is thread-safe.
  */
@@ -48,15 +49,16 @@ public final class MemoryBudget implements Extension {
           system -> of(system.settings().config(), Runtime.getRuntime().maxMemory()));
 
   /**
-   * The fractions of the budget that the event store (the library's replicated storage for Pekko
-   * Persistence) uses for its caches and queues. For example, a share with the divisor 8 is an
-   * eighth of the budget.
+   * The size limits of the caches and queues of the event store (the library's replicated storage
+   * for Pekko Persistence), as fractions of the budget. For example, a share with the divisor 8 is
+   * an eighth of the budget.
    *
-   * <p>The event store can use this memory because its Raft logs need little heap: they unload
-   * entries that have been applied, which means that the entries are removed from memory but stay
-   * on disk. The unloaded entries still count in {@link #used}, because a restarted peer loads them
-   * again. The entries need that memory only while the node starts, when the caches and queues are
-   * still empty. At all other times, the caches and queues use it.
+   * <p>The shares are not subtracted from the budget, and do not count in {@link #used}. The same
+   * memory is thus deliberately assigned both to the Raft logs and to the caches and queues, which
+   * need it at different times. The event store's peers remove applied log entries from the heap,
+   * and keep them only on disk. These entries still count in {@link #used}, because a restarted
+   * peer loads them again. They occupy the heap only while the node starts, when the caches and
+   * queues are still empty.
    */
   public enum Share {
     /**
@@ -202,10 +204,10 @@ public final class MemoryBudget implements Extension {
    * current round. In one round, each eligible peer is asked at most once. If all eligible peers
    * have been asked, this method returns null and starts a new round.
    *
-   * <p>An account is not eligible if its peer is still freeing memory, or if it holds less than
-   * half of the average size, because a snapshot would then free very little. Memory that cannot be
-   * freed does not count toward the average, so that one large account does not exclude all small
-   * accounts.
+   * <p>An account is not eligible if its peer is still freeing memory. It is also not eligible if
+   * it holds less than half as many bytes as the average account, because a snapshot would then
+   * free very little. Memory that cannot be freed does not count toward the average, so that one
+   * large account does not exclude all small accounts.
    */
   private Account nextAccountToAsk() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;

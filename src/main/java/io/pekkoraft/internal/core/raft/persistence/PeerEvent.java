@@ -121,10 +121,10 @@ public sealed interface PeerEvent {
    * unless the value is the initial one, so that the information survives the deletion of older
    * events.
    *
-   * @param journalLoss a number that the journal changes whenever it detects that it has lost
-   *     acknowledged writes, as it was when this event was written. It is 0 if the journal had
-   *     detected no loss. If the journal reports a different value during recovery, it has lost
-   *     writes again, and the peer is incomplete
+   * @param journalLoss the journal's loss marker at the time of this event. The journal changes
+   *     this number whenever it detects that it has lost acknowledged writes. It is 0 if the
+   *     journal had detected no loss. If the journal reports a different value during recovery, it
+   *     has lost writes again, and the peer is incomplete
    */
   record Completeness(boolean isComplete, long journalLoss) implements PeerEvent {
     /** The value that applies to a journal that contains no {@code Completeness} event. */

@@ -104,9 +104,9 @@ public final class PeerEventWriter {
    * yet.
    *
    * <p>Entries that are being written are counted three times, because they are in memory in the
-   * event, in the serialized event, and in the journal's record. A staged event usually shares the
-   * bytes of its entries with the in-memory log. They are still counted, because compaction may
-   * remove the entries from the log before they are written.
+   * event, in the serialized event, and in the journal's record. The entries of a staged event are
+   * counted once, although they usually share their bytes with the in-memory log. The reason is
+   * that compaction may remove these entries from the log before they are written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;

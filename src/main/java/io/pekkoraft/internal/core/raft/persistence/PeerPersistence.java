@@ -288,10 +288,10 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
      * PeerCreated} or {@code Compacted}. The added event records whether the journal contains
      * everything that the peer has acknowledged.
      *
-     * <p>A replay cannot rely on finding that information before such a write. {@code PeerCreated}
-     * is the first event of a journal, so nothing precedes it. {@code Compacted} records a
-     * snapshot, and the events before it are eventually deleted. {@code Completeness.INITIAL} is
-     * not written, because a replay assumes that value by default.
+     * <p>A replay may begin at such a write, and would then find no earlier {@code Completeness}
+     * event. {@code PeerCreated} is the first event of a journal, so nothing precedes it. {@code
+     * Compacted} records a snapshot, and the events before it are eventually deleted. {@code
+     * Completeness.INITIAL} is not written, because a replay assumes that value by default.
      */
     private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
       var completeness = state.completeness();

@@ -124,9 +124,10 @@ public final class RecoveredState {
                     meta.checksum()));
     if (replayedEntries != null) {
       // Use CLOCK entries rather than NO_OP entries. The log may contain commands from release
-      // 0.3.0 of this library, which must be applied by the rules of that release. The next NO_OP
-      // entry switches to the current rules (see LogEntry.Kind.LEGACY_NO_OP). An additional NO_OP
-      // would switch too early, and could change the outcome of those commands.
+      // 0.3.0 of this library, which must be applied by the rules of that release. These rules stay
+      // in effect until the log contains a NO_OP entry, which only later releases write (see
+      // LogEntry.Kind.LEGACY_NO_OP). A NO_OP among those commands would switch to the current rules
+      // too early, and could change their outcome.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));

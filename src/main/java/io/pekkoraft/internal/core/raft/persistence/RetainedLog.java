@@ -14,17 +14,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * An index of the log entries in a peer's journal, which the persistence actor uses to serve
- * followers that are behind. After a snapshot, the peer removes the included entries from memory,
- * but the journal <em>retains</em> them for a while, so that a follower that is missing them does
- * not need a whole snapshot. This class finds the journal events that contain such entries, and
- * decides when those events may be deleted.
+ * Tracks where the log entries are in a peer's journal. The persistence actor uses this class to
+ * serve followers that are behind. After a snapshot, the peer removes the included entries from
+ * memory, but the journal <em>retains</em> them for a while, so that a follower that is missing
+ * them does not need a whole snapshot. This class finds the journal events that contain such
+ * entries, and decides when those events may be deleted.
  *
  * <p>The class holds no entries. It keeps one record for each term, and one for each
  * <em>block</em>, a run of consecutive events of about 64 KiB that is read and released as a unit.
  *
- * <p>Three indexes divide the log. The entries after the <em>floor</em> can be read from the
- * journal, the <em>base</em> is the last index that a compaction removed from memory, and
+ * <p>Three log indexes divide the log into parts. The entries after the <em>floor</em> can be read
+ * from the journal, the <em>base</em> is the last index that a compaction removed from memory, and
  * <em>last</em> is the end of the log:
  *
  * <pre>
@@ -139,8 +139,10 @@ final class RetainedLog {
       }
     }
     // A SKIP entry makes all peers skip an earlier command, at an operator's request. Stop reading
-    // the SKIP entry and all earlier entries from the journal for followers. A follower that
-    // catches up page by page could otherwise apply the command before it receives the SKIP entry.
+    // the SKIP entry and all earlier entries from the journal for followers. The journal is read
+    // one page of entries at a time, so a follower could otherwise apply the command before it
+    // receives the SKIP entry. A follower that needs entries that are no longer in memory then
+    // receives a snapshot instead.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();
@@ -201,8 +203,9 @@ final class RetainedLog {
    * entry after the base. A block is released if no follower needs it, if {@link #discarded} covers
    * it, or if the retained entries exceed {@code keepBytes}.
    *
-   * <p>The limit is higher by {@code needed.pinBytes()} for a block with <em>pinned</em> entries,
-   * which a follower needs after the snapshot from which it is catching up.
+   * <p>A follower that is catching up from a snapshot will next need the entries that follow that
+   * snapshot. These entries are <em>pinned</em>. For a block with pinned entries, the limit is
+   * {@code keepBytes} plus {@code needed.pinBytes()}.
    */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();

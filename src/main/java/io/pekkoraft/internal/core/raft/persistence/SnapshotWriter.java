@@ -259,9 +259,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases a frozen state (the result of {@code SnapshotFormat.freeze}) after it has been used
-   * for a snapshot, a digest or a check. If the application's code throws, the exception is only
-   * logged. The code might throw on all peers, so failing the peer could stop the whole group.
+   * Releases a frozen state after it has been used for a snapshot, a digest or a check. A frozen
+   * state is a view of the state that later commands do not change; see {@code
+   * SnapshotFormat.freeze}. If the application's code throws, the exception is only logged. The
+   * code might throw on all peers, so failing the peer could stop the whole group.
    */
   private void release(Object frozenState) {
     try {
@@ -288,10 +289,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
       reportIfCausedByState(id.position().index(), RoundTrip.notReadable(written, e));
-      // Delete the unreadable snapshot, which has not been added to newSnapshots. The file stays if
-      // the peer already had a snapshot with the same id (log position and checksum) and still
-      // needs it, because the id determines the file name and both snapshots are therefore the same
-      // file.
+      // Delete the unreadable snapshot, which has not been added to newSnapshots. The peer may
+      // still need an earlier snapshot with the same id (log position and checksum). In that case
+      // the file stays, because snapshots with the same id share one file.
       deleteUnneeded();
       throw new SnapshotException(
           "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);
@@ -389,9 +389,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
       var state = read(meta.id());
       if (diskState.isPresent()) {
-        // The state machine's on-disk data is not part of the snapshot (see DiskState). Make that
-        // data durable before the peer installs the snapshot, because a restart from the snapshot
-        // requires data that is at least as recent as the snapshot.
+        // A snapshot does not contain the state machine's on-disk data, which is copied from
+        // another node separately if necessary. The read above has thrown DiskState.Behind unless
+        // the local data is at least as recent as the snapshot. Make that data durable before the
+        // peer installs the snapshot, because a restart from the snapshot relies on it.
         diskState.get().flush();
       }
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));

@@ -110,11 +110,14 @@ public sealed interface PeerMessage extends RaftMessage {
    *
    * <p>The receiver ignores the message unless the sender's configuration is newer than its own. An
    * older configuration proves nothing, because the receiver may have been removed and added again
-   * in a later one. There is one exception. If the receiver's configuration is an uncommitted entry
-   * of an earlier term, that entry may still be overwritten. The receiver then accepts the message
-   * from the current leader, regardless of {@code version}.
+   * in a later one.
    *
-   * @param version the log index from which the sender's configuration applies
+   * <p>There is one exception. If the receiver's configuration is an uncommitted entry from before
+   * the current term, that entry may still be overwritten. The receiver then accepts the message
+   * from the current leader, even if the leader's configuration is not newer.
+   *
+   * @param version the log index from which the sender's configuration applies. The configuration
+   *     with the higher index is the newer one
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
    *     sender
    */
@@ -333,11 +336,11 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * A request for a <em>repair barrier</em>. The sender is an <em>incomplete</em> follower, which
-   * means that its journal may have lost acknowledged writes. The barrier is a new log entry that
-   * the leader appends and commits without this follower. Every committed entry that the follower
-   * has lost precedes the barrier, so the barrier tells the follower how far it must catch up (see
-   * {@code FollowerRepair}). The follower acknowledges nothing until it has received the barrier's
-   * index in a {@link RepairReply}.
+   * means that the storage of its term, vote and log may have lost acknowledged writes. The barrier
+   * is a new log entry that the leader appends and commits without this follower. Every committed
+   * entry that the follower has lost precedes the barrier, so the barrier tells the follower how
+   * far it must catch up (see {@code FollowerRepair}). The follower acknowledges nothing until it
+   * has received the barrier's index in a {@link RepairReply}.
    *
    * @param number identifies the request, and also distinguishes it from requests that the sender
    *     made before a restart

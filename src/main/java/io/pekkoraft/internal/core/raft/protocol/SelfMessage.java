@@ -146,8 +146,8 @@ public sealed interface SelfMessage extends RaftMessage
    * @param base the position before {@code entries}
    * @param identity the identity of the peer, or empty if the journal is empty
    * @param isComplete false if the journal may be missing something that the peer has acknowledged
-   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
-   *     has detected no loss; see {@code PeerEvent.Completeness}
+   * @param journalLoss a number that the journal changes whenever it detects that it has lost
+   *     acknowledged writes, or 0 if it has detected no loss; see {@code PeerEvent.Completeness}
    * @param newStart the number to which both the peer's term and its log index must jump, or empty
    *     for a normal restart. If present, the peer applies its whole log before it serves requests.
    *     It then replaces the log with a snapshot of the resulting state, which has this number as
@@ -203,8 +203,8 @@ public sealed interface SelfMessage extends RaftMessage
      * Returns a copy of this state for a peer that has just joined a group.
      *
      * @param joined the peer's identity in that group
-     * @param newStart the group's first term and index, if the peer is one of the group's initial
-     *     peers and the group does not start at index 1; otherwise empty
+     * @param newStart the group's first term and index, if the peer is one of the group's founding
+     *     members and the group does not start at index 1; otherwise empty
      */
     public Recovered with(PeerIdentity joined, Optional<LogIndex> newStart) {
       return new Recovered(

@@ -18,7 +18,8 @@ import java.util.OptionalLong;
 public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * The content of a snapshot: the state of the state machine, the serialized client sessions, and
-   * the runtime state (the group's time, its timers and the version of the state machine).
+   * the runtime state. The runtime state includes the timestamp of the last applied entry, and the
+   * state machine's pending timers and version.
    */
   record State(Object machineState, Bytes sessions, RuntimeState runtime) {
     /** Returns this content as the state after the entry at {@code position}. */

@@ -29,8 +29,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * serves reads. Like every role, it answers candidates according to the rules in {@link Role}.
  *
  * <p>The leader numbers its heartbeats in <em>heartbeat rounds</em>, and each reply repeats the
- * number. Replies from a quorum prove that the sender was still the leader when the round began,
- * which the leader relies on for reads (thesis §6.4).
+ * number. Replies from a quorum prove to the leader that it had not been deposed when the round
+ * began. The leader relies on this for reads (thesis §6.4).
  */
 final class Follower extends Role {
   private final FollowerReads reads;

@@ -186,8 +186,9 @@ final class Leader extends Role {
 
   /**
    * Sends the entries that were appended since the previous call of this method, and writes them to
-   * the leader's own disk at the same time (thesis §10.2.1). The peer sends itself a {@code Flush}
-   * message after a change, so that the commands that are already in its mailbox share one batch.
+   * the leader's own disk at the same time (thesis §10.2.1). This method handles the {@code Flush}
+   * message that the peer sends to itself after a change. That message is queued behind the
+   * commands that are already in the mailbox, so these commands share one batch.
    */
   @Override
   void onFlush() {
@@ -306,9 +307,9 @@ final class Leader extends Role {
    * about to become voters are catching up in time (see {@code CatchUpMonitor}).
    *
    * <p>That check limits how often a snapshot transfer to such a peer may restart. It recognizes a
-   * restart only by a drop in the received fraction of the snapshot. A transfer can restart and
-   * regain its previous progress between two heartbeats, so the check runs on each reply as well as
-   * on heartbeats.
+   * restart only by a drop in the received fraction of the snapshot. The check must therefore run
+   * on each reply. If it ran only on heartbeats, it would miss a transfer that restarts and regains
+   * its previous progress between two heartbeats.
    */
   private void onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.onInstallSnapshotReply(reply);

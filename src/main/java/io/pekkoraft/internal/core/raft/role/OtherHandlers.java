@@ -117,10 +117,11 @@ final class OtherHandlers {
 
   private void renewSnapshot(Role role) {
     if (role.name() == RaftStatus.Role.FOLLOWER) {
-      // A background check has found corruption, possibly in old journal records. The journal
-      // retains applied entries in case this peer becomes the leader and another peer is missing
-      // them. Stop retaining them, so that the old records can be deleted after the new snapshot. A
-      // follower can afford this, because the current leader retains those entries too.
+      // A background check has found corruption, possibly in old records of the journal that stores
+      // this peer's log. A new snapshot allows those records to be deleted, unless the journal
+      // retains them. It normally retains applied entries in case this peer becomes the leader and
+      // another peer is missing them. Stop retaining them. A follower can afford this, because the
+      // current leader retains those entries too.
       peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     }
     peer.snapshots().renew();

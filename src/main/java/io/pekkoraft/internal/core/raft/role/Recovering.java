@@ -224,16 +224,16 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      // Fail if this peer cannot load its snapshot and is the group's only voter. There are two
-      // exceptions. If the journal may have lost acknowledged writes, the peer cannot be sure that
-      // it is the only voter, because those writes may have added voters. If the snapshot needs a
-      // different version of the state machine, only another release of the application can load
-      // it, and the peer keeps running to report that to clients.
+      // Fail if this peer cannot load its snapshot and is the group's only voter, because no other
+      // peer can then become the leader and send a snapshot. There are two exceptions. If the
+      // journal may have lost acknowledged writes, the peer cannot be sure that it is the only
+      // voter, because those writes may have added voters. If the snapshot needs a different
+      // version of the state machine, only another release of the application can load it, and the
+      // peer keeps running to report that to clients.
       if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
-        // No other peer can become the leader and send a snapshot. After a restart, the peer tries
-        // to load the file again.
+        // After a restart, the peer tries to load the snapshot again.
         return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
       }
       snapshotFailure.ifPresent(peer.state()::loseSnapshot);

@@ -268,9 +268,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Returns whether a leader may still be active, so that this peer must not help to elect another
-   * one. This is true for the leader itself, for a follower that has heard from its leader within
-   * the minimum election timeout, and for a peer in any role that is bound by a lease which it has
-   * promised to a leader (thesis §6.4.1).
+   * one. In any role, this is true while the peer is bound by a lease that it has promised to a
+   * leader (thesis §6.4.1). {@link Leader} overrides this method to always return true. {@link
+   * Follower} also returns true if it has heard from its leader within the minimum election
+   * timeout.
    */
   boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();
@@ -296,8 +297,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /**
    * Wraps a handler for the expiry of the election timer as a handler of {@code CheckElectionTimer}
    * messages. The wrapped handler runs only if the timer has actually expired. If this peer has
-   * stepped down for a leadership transfer and has not heard from a new leader by then, the request
-   * for that transfer fails (see {@code TransferReply}).
+   * stepped down for a leadership transfer and has not heard from a new leader when the timer
+   * expires, the request for that transfer fails (see {@code TransferReply}).
    */
   protected final Function<CheckElectionTimer, Behavior<RaftMessage>> ifExpired(
       Supplier<Role> handler) {

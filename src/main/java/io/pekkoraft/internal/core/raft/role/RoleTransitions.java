@@ -87,9 +87,10 @@ final class RoleTransitions {
   }
 
   /**
-   * Makes the peer the leader after it has won an election. If the peer cannot serve as the leader,
-   * for example because its state machine is outdated, it becomes an {@link InterimLeader} instead,
-   * which only replicates its log and hands over leadership.
+   * Makes the peer the leader after it has won an election. The peer may be unable to serve as the
+   * leader, for example because its log requires a newer version of the state machine's code. It
+   * then becomes an {@link InterimLeader} instead, which only replicates its log and hands over
+   * leadership.
    */
   Role leader() {
     var state = peer.state();

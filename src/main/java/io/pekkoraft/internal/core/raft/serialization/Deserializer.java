@@ -110,9 +110,9 @@ public final class Deserializer implements Extension {
    * library did: with plain Pekko Serialization, and so without the added support for PCollections.
    *
    * <p>A peer needs this variant when it replays a log entry that a leader of that version
-   * accepted. Applying the entry may start a timer, whose command (to be applied later) has to pass
-   * this check. A check that failed originally must fail again, or the replay would produce a
-   * different state.
+   * accepted. While it applies the entry, the state machine may start a timer, which holds a
+   * command to apply later. That command has to pass this check. A check that failed originally
+   * must fail again, or the replay would produce a different state.
    */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {

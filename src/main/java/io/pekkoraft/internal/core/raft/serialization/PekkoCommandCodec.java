@@ -118,6 +118,9 @@ public final class PekkoCommandCodec implements CommandCodec {
    * Returns true if {@code result} is an enum constant or a boxed primitive that can be serialized,
    * either because a serializer is bound to its class or because {@code request} declares that
    * class as its result type.
+   *
+   * @param request the class of the command or query. It declares its result type as a type
+   *     argument, as in {@code Query<Status>}
    */
   public boolean isSerializableConstant(Object result, Class<?> request) {
     var type = result instanceof Enum<?> it ? it.getDeclaringClass() : result.getClass();

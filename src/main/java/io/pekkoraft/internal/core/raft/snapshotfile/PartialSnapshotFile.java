@@ -183,8 +183,8 @@ final class PartialSnapshotFile {
       try {
         files.delete(file);
       } catch (IOException ignored) {
-        // Ignore the failure, because the storage deletes or reuses a leftover file when the
-        // storage is next opened or next receives a snapshot.
+        // Ignore the failure, because the peer's snapshot storage deletes or reuses a leftover file
+        // when it is next opened or next receives a snapshot.
       }
     }
   }

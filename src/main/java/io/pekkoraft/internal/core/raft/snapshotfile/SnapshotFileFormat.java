@@ -24,14 +24,23 @@ import java.util.Arrays;
  * <pre>
  *   file    := header block*
  *   header  := "PKRAFTSN":8 version:1 term:8 index:8 length:8 checksum:4
- *              size:4 configuration(size) crc32c:4               the crc covers all bytes before it
+ *              size:4 configuration:size crc32c:4                the crc covers all bytes before it
  *   block   := crc32c:4 content(64 KiB; the last one may be shorter)
  *                                            the crc covers the block's number and its content
  * </pre>
  *
- * <p>The fields {@code length} and {@code checksum} describe the whole content, so the header
- * determines the size of the file. When a peer writes a snapshot of its own state, it writes the
- * header last, because these two values are not known earlier.
+ * <ul>
+ *   <li>{@code version} is the version of this file format.
+ *   <li>{@code term} and {@code index} identify the last log entry that the snapshot includes.
+ *   <li>{@code length} is the number of content bytes in all blocks together, so the header
+ *       determines the size of the file. {@code checksum} is the CRC-32C of that whole content.
+ *   <li>{@code configuration} holds the id and the members of the Raft group in serialized form,
+ *       and is {@code size} bytes long.
+ * </ul>
+ *
+ * <p>A peer that receives a snapshot knows the header in advance. A peer that takes a snapshot of
+ * its own state writes the header last, because it does not know the length and the checksum
+ * earlier.
  */
 final class SnapshotFileFormat {
   static final int BLOCK_BYTES = 64 * 1024;

@@ -197,9 +197,12 @@ final class GroupCommit implements AutoCloseable {
   /**
    * Submits a task that commits the waiting writes. The task normally runs on {@link
    * WalExecutors#writer}, which is the dispatcher of the journal's actor and therefore saves a
-   * thread switch. It runs on the dedicated thread of {@link WalExecutors#slowWriter} instead while
-   * the disk is slow, so that the syncs do not delay the other actors on that dispatcher, and also
-   * if the dispatcher's threads must not block (see {@link #commitOnWriter}).
+   * thread switch.
+   *
+   * <p>While the disk is slow, the task runs on the dedicated thread of {@link
+   * WalExecutors#slowWriter} instead, so that the syncs do not delay the other actors on the
+   * dispatcher. The task also runs on that thread if the dispatcher's threads must not block (see
+   * {@link #commitOnWriter}).
    */
   private void schedule() {
     try {

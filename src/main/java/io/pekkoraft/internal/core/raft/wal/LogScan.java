@@ -28,7 +28,8 @@ import java.util.function.Consumer;
  *       log reuses the files of earlier segments.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
  *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
- *       journal can still be opened, unless no valid segment is left, and records the loss.
+ *       journal still opens, and records the loss in the manifest. However, if no valid segment is
+ *       left, the loss counts as damage.
  *   <li>If the bytes are before the recorded end of a sealed segment (any segment except the
  *       newest), or a valid batch follows them, they are <em>damage</em>, which prevents the
  *       journal from opening. A crash cannot cause damage, because each batch is synced before the
@@ -69,10 +70,11 @@ final class LogScan {
   }
 
   /**
-   * Scans the log in {@code directory}, and requires the log to be intact. The only defect that is
-   * tolerated is a {@linkplain #lostEnd lost end}, in which the most recent writes are missing.
+   * Scans the log in {@code directory}, and requires the log to be free of damage. An interrupted
+   * write or a {@linkplain #lostEnd lost end}, in which the most recent writes are missing, does
+   * not count as damage.
    *
-   * @throws WalException.Damaged if the log has any other defect
+   * @throws WalException.Damaged if the log has damage
    */
   static LogScan requireIntact(Path directory) throws IOException {
     return run(

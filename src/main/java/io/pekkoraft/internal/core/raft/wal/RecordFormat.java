@@ -14,15 +14,16 @@ import java.util.zip.CRC32C;
  * in batches (see {@link BatchFormat}), but each record has its own checksum, so that a replay can
  * verify it without reading the whole batch.
  *
- * <p>In the following layout, {@code kind:1} is a field of 1 byte, {@code writer:text} is a field
- * in the format {@code text}, and {@code 0:1} is the value 0 in one byte.
+ * <p>In the following layout, {@code kind:1} is a field of 1 byte, and {@code writer:text} is a
+ * field in the format {@code text}.
  *
  * <pre>
  * record      size:4  crc32c:4  kind:1  persistence id:text  sequence number:8  body
  *             size and crc32c cover the fields after crc32c
  * event       timestamp:8  writer:text  adapter manifest:text  serialized  metadata
  * serialized  serializer id:4  manifest:text  length:4  bytes
- * metadata    0:1, or 1:1  serialized
+ * metadata    present:1  serialized
+ *             present is 1 or 0; if it is 0, serialized is omitted
  * text        length:2  UTF-8
  * </pre>
  *

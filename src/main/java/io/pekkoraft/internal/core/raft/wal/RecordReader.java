@@ -11,9 +11,9 @@ import java.util.List;
  *
  * <p>Records that are close together in a file are fetched with a single read, which also covers
  * the unwanted bytes between them. A record is added to a read only if the unwanted bytes before it
- * amount to at most half of its size, so the reader reads at most 1.5 times the size of the
- * requested records. Each reader opens its own file channels, because an interrupt of its thread
- * would close a shared channel.
+ * amount to at most half of that record's size, so the reader reads at most 1.5 times the size of
+ * the requested records. Each reader opens its own file channels, because an interrupt of its
+ * thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
   /**

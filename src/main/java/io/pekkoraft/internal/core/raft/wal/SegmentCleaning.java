@@ -17,9 +17,9 @@ import java.util.List;
  * This is the greedy policy of Rosenblum and Ousterhout, "The Design and Implementation of a
  * Log-Structured File System" (1992).
  *
- * <p>The goal is that the segments occupy at most twice the size of the needed records. While they
- * occupy more, the needed records fill less than half of some segment, so cleaning that segment
- * removes a file of more than twice the size of the copied records.
+ * <p>The goal is that the segments occupy at most twice the size of the needed records. If the
+ * segments occupy more, at least one segment is less than half full of needed records. Cleaning
+ * that segment removes a file of more than twice the size of the records that it copies.
  *
  * @param segmentBytes the size of a segment, in bytes
  */

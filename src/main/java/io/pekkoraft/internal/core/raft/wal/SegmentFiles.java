@@ -90,9 +90,9 @@ final class SegmentFiles {
       if (file.compareTo(newest) > 0) {
         // Delete a file that is newer than all segments in the manifest, instead of renaming it to
         // a spare. Reusing the spare would overwrite its header. A power failure at that moment
-        // could leave the header partially written, and also restore the file's old segment name.
-        // LogScan would then find a newer segment without a valid header, and would refuse to open
-        // the log.
+        // could leave the header partially written, and also undo the rename, which may not be
+        // synced yet. LogScan would then find a newer segment without a valid header, and would
+        // refuse to open the log.
         Files.delete(file);
       } else if (!listed.contains(file)) {
         remove(file);

@@ -82,9 +82,10 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Resumes appending to the newest segment of an existing log. If the last sync failed, the last
-   * batch may be only in the page cache, and another sync would not write it to disk. That batch is
-   * therefore written again, unless the end recorded in the manifest already includes it. All
-   * earlier batches were synced successfully, because nothing is written after a failed write.
+   * batch may be only in the page cache. Another sync would not write it to disk, because Linux
+   * marks the pages as clean even when their sync fails. That batch is therefore written again,
+   * unless the end recorded in the manifest already includes it. All earlier batches were synced
+   * successfully, because nothing is written after a failed write.
    */
   private synchronized void resume(ByteBuffer lastBatch) throws IOException {
     WalSegment last = segments.newest();
@@ -154,6 +155,10 @@ final class SegmentedLog implements AutoCloseable {
    * Returns true if the log's files occupy more than {@code 2 * neededBytes + 11 * segmentBytes},
    * where {@code neededBytes} is the size of all needed records. Repeated calls of {@link
    * #startSegment} reclaim the excess space.
+   *
+   * <p>The factor 2 is the size that {@link SegmentCleaning} aims for. Above that size, some
+   * segment is less than half full of needed records, so copying those records frees more bytes
+   * than it writes.
    *
    * <p>Of the 11 segments, 8 are the spare files (files of removed segments) that {@link
    * SegmentFiles} may keep for reuse. The other 3 are the newest segment, a segment with copied
@@ -291,8 +296,9 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Records in the manifest that an operator has accepted the most recent loss of acknowledged
-   * writes. Until then, the recovery of persistent actors other than Raft peers fails. Afterward,
-   * they recover from the remaining events.
+   * writes. Until then, the recovery of the application's persistent actors fails. Afterward, they
+   * recover from the remaining events. Raft peers do not wait for the operator, because they detect
+   * the loss themselves and receive the missing data from their leader.
    */
   synchronized void acceptLoss() throws IOException {
     save(manifest.withLossAccepted());

@@ -33,9 +33,10 @@ final class WalSegment {
   private final Header header;
 
   /**
-   * The total size in bytes of this segment's records that are still needed, mainly events that
-   * have been neither deleted nor copied to a newer segment (see {@link SegmentedLog}). The value
-   * is changed only while the monitor of the {@link EventIndex} is held.
+   * The total size in bytes of this segment's records that are still needed. These are the events
+   * that have not been deleted, and the latest deletion record of each persistence id. A record
+   * that has been copied to a newer segment no longer counts here (see {@link SegmentedLog}). The
+   * value is changed only while the monitor of the {@link EventIndex} is held.
    */
   private volatile long neededBytes;
 

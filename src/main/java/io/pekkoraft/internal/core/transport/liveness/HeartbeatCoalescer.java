@@ -42,8 +42,9 @@ public final class HeartbeatCoalescer {
     /**
      * Sends a message to a node without waiting for a reply.
      *
-     * @param bytes the approximate size of the coalesced heartbeats in bytes, or 0 for a single
-     *     heartbeat
+     * @param bytes the approximate size of the coalesced heartbeats in bytes. It is 0 for a single
+     *     heartbeat, which tells the transport that the message is small and may overtake the
+     *     queued messages of other groups
      */
     void send(Address node, NodeMessage message, int bytes);
   }

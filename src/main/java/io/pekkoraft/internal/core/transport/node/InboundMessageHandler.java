@@ -183,8 +183,9 @@ final class InboundMessageHandler {
 
   /**
    * Returns the address of a sender that no {@code PeerLocator} lists, such as a node that runs a
-   * client but no peers. The result is empty unless the message is a request to a service that
-   * accepts newcomers, or this node accepts newcomers and the message is a ping or a request.
+   * client but no peers, or empty if such a sender may not send this message. It may always send a
+   * request to a service that accepts newcomers. With {@code accept-newcomers} on, it may also send
+   * pings and all other requests.
    */
   private Optional<Address> newcomerAddress(NodeMessage message) {
     return inboundRequests.acceptsNewcomer(message)

@@ -391,10 +391,9 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Returns true if the group's locator has a readiness check of its own, which decides whether
-   * this node is ready while the group's quorum is unreachable. The node's general readiness and
-   * startup checks then ignore a peer of the group that cannot reach a quorum. See {@link
-   * PeerLocator#checksQuorums}.
+   * Returns true if the group's locator reports that a separate health check decides whether this
+   * node is ready while the group's quorum is unreachable. The node's other health checks then
+   * ignore a peer of the group that cannot reach a quorum. See {@link PeerLocator#checksQuorums}.
    */
   public boolean locatorChecksQuorum(String group) {
     return peerAddresses.checksQuorum(group);
@@ -465,8 +464,8 @@ public final class RaftNode implements Extension {
    * {@code Explain}, the request for a peer's diagnostics, so that operators can find the
    * misconfiguration.
    *
-   * <p>If the node cannot be reached or restarts in the meantime, the future completes without
-   * waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a {@code
+   * <p>If the other node cannot be reached or restarts in the meantime, the future completes
+   * without waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a {@code
    * StatusReply}, so the future then completes with an error reply. The replies to other messages
    * cannot carry an error, so for those messages the future fails.
    *

@@ -20,8 +20,9 @@ import org.apache.pekko.pattern.StatusReply;
  * requests to them. For example, {@code RemovalGuard} uses such a service to ask each node which
  * sharded entity types it runs.
  *
- * <p>Requests and replies are serialized as CBOR, and carry the sender's logical clock (see {@link
- * ClockedCalls}). If the reply type is {@code byte[]}, the reply is bulk data: it is sent
+ * <p>Requests and replies are serialized as CBOR. They carry the sender's logical clock, so that
+ * the event store orders the receiver's later writes after all writes that the sender knew of (see
+ * {@link ClockedCalls}). If the reply type is {@code byte[]}, the reply is bulk data: it is sent
  * unencoded, and the logical clock is not exchanged.
  *
  * <p>This class is meant for administrative requests. It starts an additional timer for each call,

@@ -33,7 +33,11 @@ import org.slf4j.LoggerFactory;
  * Requests must keep their order when the route changes. In the draining state, new requests are
  * therefore queued until a ping (the <em>barrier ping</em>) has followed the earlier requests
  * through the relay and has been answered. The other changes of path happen only when the node is
- * unreachable, and the requests in flight to an unreachable node have already failed. Thread-safe.
+ * unreachable, and the requests in flight to an unreachable node have already failed.
+ *
+ * <p>In the diagram, "unreachable" means that the node has been unreachable for {@link
+ * #PINGS_TO_DECIDE} ping intervals in a row. The route is then called <em>broken</em>. This class
+ * is thread-safe.
  */
 final class NodeRoute {
   /**
@@ -82,8 +86,8 @@ final class NodeRoute {
   private final Deque<Runnable> held = new ArrayDeque<>();
 
   // Counts the requests that are being passed to the transport, so that the barrier ping cannot get
-  // ahead of them. Requests are sent outside the lock, because a request that fails immediately
-  // runs its callbacks on the sending thread.
+  // ahead of them. Requests are sent outside the lock, because a request can fail during the call
+  // to the transport, and its callbacks then run on the sending thread.
   private final AtomicInteger requestsBeingSent = new AtomicInteger();
   private final AtomicBoolean isReleasing = new AtomicBoolean();
 

@@ -77,7 +77,8 @@ public final class InboundRequests {
    * The number of subscribers' polls for notifications that are in flight. A notification contains
    * the values that a state machine has published while applying a command. A poll may wait a long
    * time for a notification, so polls are counted separately from other requests. Otherwise they
-   * could use up the limit for commands, or delay a shutdown.
+   * could use up the limit for commands. They would also delay this node's shutdown, which waits
+   * for the requests in flight.
    */
   private final AtomicInteger pollsInFlight = new AtomicInteger();
 
@@ -213,7 +214,8 @@ public final class InboundRequests {
   /**
    * Deserializes a client request and passes it to the local peer to which it is addressed. The
    * request is rejected if its group id shows that it is meant for a different group with the same
-   * name, or if the requester has deleted the group.
+   * name. It is also rejected if the local peer is a leftover of a group that has already been
+   * deleted on the requesting node.
    *
    * @param onRequestType receives the class of the command or query before this method returns
    * @return the future reply, or empty if the peer does not run on this node

@@ -113,7 +113,8 @@ public final class LocalExchange {
    * Returns the reply with its result replaced by a copy. If the result cannot be serialized or is
    * too large, this method returns a {@link ResultLost} error instead.
    */
-  @SuppressWarnings("unchecked") // A StatusReply is replaced by another.
+  // The casts are safe, because the reply and its copy are both a StatusReply.
+  @SuppressWarnings("unchecked")
   public <R> @Nullable R copyOfReply(@Nullable R reply) {
     if (requestType == null || !(reply instanceof StatusReply<?> status) || status.isError()) {
       return reply;

@@ -46,8 +46,9 @@ record MessageStream(Kind kind, String group) {
    * Returns the stream in which a message is sent.
    *
    * @param bytes the approximate size of the message's content, or 0 for a small, urgent message.
-   *     By passing a size above 0 for a ping, the sender puts the ping in the stream of requests.
-   *     The reply to that ping then shows that the earlier requests are no longer in transit
+   *     The size matters only for a ping. A ping of size 0 is a control message. A ping with a size
+   *     above 0 is queued behind the requests, so its reply shows that the earlier requests are no
+   *     longer in transit
    */
   static MessageStream of(NodeMessage message, int bytes) {
     if (message instanceof PeerDelivery delivery) {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * of one group could delay the heartbeats of other groups long enough to cause elections.
  *
  * <p>Each frame belongs to a {@link MessageStream}, and the frames of a stream keep their order.
- * The scheduling rules are:
+ * For example, each group has one stream for its snapshots and one for its log replication. The
+ * scheduling rules are:
  *
  * <ul>
  *   <li>Urgent frames, such as heartbeats and votes, are sent first, unless earlier frames of their

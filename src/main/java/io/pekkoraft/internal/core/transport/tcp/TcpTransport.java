@@ -275,8 +275,8 @@ public final class TcpTransport implements NodeTransport {
     bootstrap
         .group(loops.group())
         .channel(sockets.client())
-        // The host name was looked up above. If that lookup has failed, Netty's resolver would
-        // repeat it and block the event loop.
+        // Disable Netty's resolver, because the host name was already looked up above. If that
+        // lookup has failed, the resolver would repeat it and block the event loop.
         .disableResolver()
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)

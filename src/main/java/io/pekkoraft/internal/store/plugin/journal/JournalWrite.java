@@ -30,9 +30,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * attempt would run into, namely if the write cannot be serialized or is too large. Any other error
  * fails the whole call.
  *
- * <p>Each step starts the next step on the thread that has completed it, so the fields need no
- * lock. Every code path must reach {@link #end}, because later calls for the same persistence id
- * wait for this call.
+ * <p>The steps of a call may run on different threads. But each step starts only when the previous
+ * step has completed, so the fields need no lock. Every code path must reach {@link #end}, because
+ * later calls for the same persistence id wait for this call.
  */
 final class JournalWrite {
   private final PluginStore store;
@@ -177,9 +177,9 @@ final class JournalWrite {
           (done, failure) -> onAppended(from, to, last, ExceptionCauses.unwrapped(failure));
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
-        // Complete a large write on the plugin's executor. Pekko sends a separate reply for each
-        // event. Sending that many replies would block the completing thread, which also runs Raft
-        // peers.
+        // Otherwise the write is large (Workload.LARGE_WRITE), so complete it on the plugin's
+        // executor. Pekko sends a separate reply for each event. Sending that many replies would
+        // block the completing thread, which also runs Raft peers.
       } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }

@@ -88,10 +88,10 @@ final class ReplicatedJournal extends DirectJournal {
                         highest -> {
                           if (toSequenceNr < Long.MAX_VALUE) {
                             // Fail the deletion if the stored events do not reach toSequenceNr
-                            // (apart from known gaps), for example because a restore from a backup
-                            // has lost the latest events. An actor deletes events because a
-                            // snapshot replaces them. If that snapshot was lost too, the actor
-                            // needs the remaining events to recover.
+                            // (apart from the gaps recorded in SequenceGaps), for example because a
+                            // restore from a backup has lost the latest events. An actor deletes
+                            // events because a snapshot replaces them. If that snapshot was lost
+                            // too, the actor needs the remaining events to recover.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,
@@ -107,8 +107,8 @@ final class ReplicatedJournal extends DirectJournal {
   /**
    * Runs a call that changes the events of a persistence id, and then discards the prefetched page
    * of that id. When the snapshot store loads a snapshot, it prefetches the first page of the
-   * following events, to save requests during a recovery. The snapshot store does not wait for the
-   * journal's calls, so the page may not reflect the change.
+   * events after that snapshot, to save requests during a recovery. The snapshot store does not
+   * wait for the journal's calls, so the page may not reflect the change.
    */
   private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
     return order.run(

@@ -28,8 +28,9 @@ import org.apache.pekko.stream.javadsl.Source;
  * state has only one entry in the feed (the sequence of entries that the query reads, ordered by
  * offset), at the offset of its latest change. If a state changes before the query has reached it,
  * its entry therefore moves beyond the end of the query. Simply reading on would never finish under
- * a steady stream of writes. Instead, when the query reaches its end, this class lists the ids of
- * the missed states without waiting for the consumer, and then loads each of these states once.
+ * a steady stream of writes, if the consumer is slow. Instead, when the query reaches its end, this
+ * class first collects the ids of all missed states. Only then does it load each of these states
+ * once and pass it to the consumer.
  */
 final class CurrentStates {
   private final EventClient client;

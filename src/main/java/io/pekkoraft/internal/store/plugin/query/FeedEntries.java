@@ -116,18 +116,22 @@ record FeedEntries(
    * must read.
    *
    * <p>The offsets that this store assigns are derived from its clock, so the start time translates
-   * to an offset, {@link TimeStart#after}. That does not work for entries that were imported from
-   * another journal or event store, which have the lowest offsets. By default the result is
-   * therefore 0, and the query reads all imported entries and filters them by timestamp.
+   * to an offset, {@link TimeStart#after}. The translation does not apply to entries that were
+   * imported from another journal or event store. These entries have the lowest offsets, and must
+   * be filtered by timestamp. The result is therefore 0, so that the query reads them, unless they
+   * are known to be too old.
    *
-   * <p>However, if the feed has an entry that was written in this store before the start time, the
-   * imported entries are older still, and cannot match. The result is then the translated offset,
-   * so the query skips them.
+   * <p>The imported entries are known to be too old, and the result is the translated offset, if
+   * both of these conditions hold:
    *
-   * <p>There is one exception, in which the result remains 0: the entries came from another event
-   * store, and that store's clock had already reached the start time at its last write (see {@link
-   * TimeStart#mayPrecedeExport}). That clock may have been ahead, so the imported entries can have
-   * later timestamps than the entries that were written here.
+   * <ul>
+   *   <li>The feed has an entry that was written in this store before the start time. The imported
+   *       entries were written even earlier.
+   *   <li>{@link TimeStart#mayPrecedeExport} is false. It is true if the import came from another
+   *       event store whose clock had already reached the start time when that store made its last
+   *       write. That clock may have been ahead, so the imported entries can have later timestamps
+   *       than the entries that were written here.
+   * </ul>
    */
   Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();

@@ -33,8 +33,17 @@ import org.apache.pekko.stream.javadsl.Source;
  * pass <em>local</em> names of tags, entity types and persistence ids. This class qualifies them
  * with the plugin's namespace, which separates the data of different tenants.
  *
- * <p>One stored entry can yield several values, because an event adapter may split an event. If a
- * projection runs the stream, the stream also reports to the projection's {@link QueryObserver}.
+ * <p>An <em>entry</em> of a feed is an event, the latest change of a durable state, or a
+ * persistence id. One entry can yield several values, because an event adapter may split an event
+ * into <em>parts</em>. The last part has the offset of the event, and the other parts use the three
+ * offsets just below it.
+ *
+ * <p>Parts can share an offset. If an event has more than four parts, all parts from the third to
+ * the second-to-last share one. If an event has kept its offset from a migrated journal of another
+ * kind, all parts except the last share one (see {@link Offsets#ofPart}).
+ *
+ * <p>If a projection runs the stream, the stream also reports to the projection's {@link
+ * QueryObserver}.
  */
 public record FeedSources(PluginStore store) {
   private static final int IDS_PER_PAGE = 1000;
@@ -54,9 +63,9 @@ public record FeedSources(PluginStore store) {
    * it.
    *
    * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the value
-   *     after this one. It is false if an event adapter has split the event and this part has no
-   *     offset of its own (see {@link Offsets#ofPart}). A resumed query would deliver such a part
-   *     again
+   *     after this one. It can be false only for a part of a split event that has no offset of its
+   *     own, as the class comment describes. A query that resumes from such an offset may deliver
+   *     the part again
    */
   public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
@@ -151,8 +160,9 @@ public record FeedSources(PluginStore store) {
                                     : List.of(),
                                 ExceptionCauses.unwrapped(failure))));
     if (store.hasAsyncSerializer()) { // Only asynchronous serializers need to read ahead.
-      // Keep a failure wrapped in its CompletionStage. If mapAsync saw the failure, it would fail
-      // the stream immediately and drop the earlier entries that are not ready yet.
+      // A deserialization failure is already a normal result here. Keep any other failure wrapped
+      // in its CompletionStage. If mapAsync saw the failure, it would fail the stream immediately
+      // and drop the earlier entries that are not ready yet.
       results =
           results.mapAsync(
               ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));
@@ -205,8 +215,9 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * Assigns an offset to each value of an entry. If the query resumes from an offset {@code start}
-   * within this entry, the values that were already delivered are left out.
+   * Assigns an offset to each value of an entry. If the query resumes from {@code start}, and
+   * {@code start} is the offset of a part of this entry, the parts that are known to have been
+   * delivered are left out.
    */
   static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
     var elements = new ArrayList<Element<T>>(values.size());

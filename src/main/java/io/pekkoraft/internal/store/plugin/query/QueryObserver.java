@@ -51,14 +51,15 @@ public interface QueryObserver extends Attributes.Attribute {
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
-   * Returns, for each feed, the offset up to which the projection ignores deletions of whole
-   * entities. This is normally the offset of the store's latest write at the time when the
-   * projection first started to read the feed. The value 0 ignores no deletion.
+   * Returns, for each feed, an offset that decides which deleted entities the projection never
+   * sees. This is normally the offset of the store's latest write at the time when the projection
+   * first started to read the feed. The value 0 hides no entity. The query reads nothing until the
+   * result is available.
    *
    * <p>If an operator deleted a whole entity (with the command {@code delete-entity} or {@code
    * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
-   * #reachesGap} for them. A new projection thus never sees only the remainder of such an entity's
-   * events. The query reads nothing until the result is available.
+   * #reachesGap} for them. The store physically removes deleted events only gradually, so a new
+   * projection could otherwise receive the entity's last events without its first ones.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 

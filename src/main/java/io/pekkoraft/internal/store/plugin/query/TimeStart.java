@@ -23,8 +23,9 @@ import java.util.concurrent.CompletionStage;
 /**
  * Translates the start time of a query into offsets, which are positions in the order of all writes
  * to the event store. It determines the offset after which the query has to read, and which of the
- * entries from there on belong to the result. An offset that an event store assigns contains a
- * time, which may be ahead of the actual time of the write.
+ * entries (events or durable states) from there on belong to the result. An offset that an event
+ * store assigns contains a time. After a clock fault, that time may be ahead of the actual time of
+ * the write, so the start time cannot simply be converted into an offset.
  *
  * <p>Not all entries that the query reads belong to the result, for two reasons. First, clocks may
  * have been set back, so that a write with a higher offset can have an earlier timestamp. Each
@@ -85,11 +86,13 @@ record TimeStart(
   }
 
   /**
-   * Returns true if the data was imported from another event store, and that store may have been
-   * written to at or after the start time. This is judged by the time in the last imported offset.
+   * Returns true if the data was imported from the export of another event store, and the start
+   * time may precede the last write in that export. This is judged by the time in the offset of
+   * that write, which is {@link #importedTo}.
    *
-   * <p>Only the offsets of an event store contain a time. {@link Offsets#isImported} is false for
-   * them. It is true for the offsets of any other kind of journal, and if nothing was imported.
+   * <p>Despite its name, {@link Offsets#isImported} serves here to test whether that offset lacks a
+   * time. The offset lacks a time if it comes from a journal that is not an event store, or if it
+   * is 0 because nothing was imported. This method returns false in both cases.
    */
   boolean mayPrecedeExport() {
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
@@ -110,10 +113,10 @@ record TimeStart(
   }
 
   /**
-   * Returns the ranges of offsets above {@code after} that were assigned to events that were
-   * written again to undo the deletion of their entity. These events keep their old timestamps, so
-   * their offsets do not reflect their times. The ranges are sorted by their start, and may
-   * overlap.
+   * Returns the ranges of offsets above {@code after} that belong to undeleted events. When the
+   * deletion of an entity is undone, its events are written again with new offsets but with their
+   * old timestamps, so their offsets do not reflect their times. The ranges are sorted by their
+   * start, and may overlap.
    */
   List<TimeRanges.Range> undeletedAfter(long after) {
     return ranges.values().stream()

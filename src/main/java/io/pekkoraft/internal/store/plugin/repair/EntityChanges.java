@@ -103,10 +103,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * Deletes the data that the entity currently has, and returns true if the entity existed. If the
    * entity is written concurrently, the deletion is retried a limited number of times.
    *
-   * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. A
-   *     projection that starts later cannot read the deleted events, and its status reports that it
-   *     has missed events. If false, the durable state is deleted too, and a projection that starts
-   *     later ignores the entity without such a report
+   * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. In that
+   *     case, a projection that starts after the deletion reports in its status that it has missed
+   *     events. If false, the durable state is deleted too, and such a projection ignores the
+   *     entity without a report
    */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -242,10 +242,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /**
    * Resets the sequence number, the revision or both, so that they start at 1 again. The
-   * corresponding events or durable state must already have been deleted. The store retains deleted
-   * data until the projections have processed it. The method therefore first waits for those
-   * projections, and the stage fails with an {@link IllegalStateException} if they have not done so
-   * within the timeout.
+   * corresponding events or durable state must already have been deleted.
+   *
+   * <p>The store retains deleted data until the projections have processed it, and a reset would
+   * make retained events visible again. The method therefore first waits for those projections. The
+   * stage fails with an {@link IllegalStateException} if they have not processed the data within
+   * the timeout.
    */
   public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
     if (!sequenceNr && !revision) {

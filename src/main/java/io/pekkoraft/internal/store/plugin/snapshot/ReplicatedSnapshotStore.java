@@ -139,9 +139,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    * at most one snapshot for each sequence number.
    *
    * <p>Pekko also calls this method after each failed save, to remove a partially written snapshot.
-   * That call is ignored. A save is atomic here, so the call could only delete a valid snapshot,
-   * and the entity may be unable to recover without that snapshot if its earlier events have been
-   * deleted.
+   * That call is ignored. A save is atomic here, so any snapshot with that sequence number is
+   * complete. The entity may need it in order to recover, if its earlier events have been deleted.
    */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {

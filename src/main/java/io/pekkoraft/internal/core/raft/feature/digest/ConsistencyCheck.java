@@ -136,9 +136,9 @@ public final class ConsistencyCheck implements PeerFeature {
   }
 
   /**
-   * Records that the computation of a digest has completed, and returns the message for the leader,
-   * which combines the digests of the state and the timers. Returns empty if no digest of the state
-   * could be computed, for example because the state is too large.
+   * Records that the computation of a digest has completed, and returns the message for the leader.
+   * The message contains the sum of the digests of the state and the timers. Returns empty if no
+   * digest of the state could be computed, for example because the state is too large.
    */
   Optional<StateDigestReply> completed(SnapshotProgress.Digested result) {
     digesting = false;

@@ -26,11 +26,13 @@ public final class DiskStallDetector implements PeerFeature {
 
   /**
    * The number of times that the timer fires during one disk timeout. The number must be high
-   * enough that a shortage of threads is not mistaken for a stalled disk. On their way to the disk
-   * and back, a write and its confirmation wait for a free thread six times in total. Each firing
-   * of the timer waits for a thread once, and {@link #check} extends the write's timeout by that
-   * wait. With more than six firings, the extensions can therefore make up for the six waits of the
-   * write.
+   * enough that a shortage of threads is not mistaken for a stalled disk.
+   *
+   * <p>A write travels from the peer through its persistence actor and the Pekko Persistence plugin
+   * to the disk, and the confirmation travels back. Each handover waits for a free thread, about
+   * six times in total. The timer's message waits for a free thread only once per firing, and
+   * {@link #check} adds that wait to the write's timeout. The timer must therefore fire more than
+   * six times, so that the added time covers all waits of the write.
    */
   private static final int CHECKS_PER_TIMEOUT = 10;
 
@@ -53,8 +55,8 @@ public final class DiskStallDetector implements PeerFeature {
   private long stalledWriteStart;
 
   /**
-   * The number of the last durable journal event that this detector has seen. A change of this
-   * number shows that a write has completed.
+   * The last value of {@link PeerEventWriter#lastDurableEvent} that this detector has seen. That
+   * number grows whenever a write to the journal completes.
    */
   private long lastDurableEvent;
 

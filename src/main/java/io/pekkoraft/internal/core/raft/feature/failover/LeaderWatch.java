@@ -87,9 +87,9 @@ public final class LeaderWatch implements PeerFeature {
 
   /**
    * Returns true if {@code report} is about the watched leader, and the failure detector does not
-   * currently see that leader running with the reported uid. The detector is asked again because a
-   * report can be wrong, and because {@link #onPeerDown} may have deferred the report until the
-   * lease promise expired.
+   * currently see that leader running with the reported uid. The detector is asked again for two
+   * reasons. Its interface allows it to report a running peer by mistake. And the report may be
+   * old, because {@link #onPeerDown} defers it until the lease promise has expired.
    */
   private boolean hasLeaderStopped(PeerDown report) {
     return watched.equals(Optional.of(new Watched(report.peer(), report.uid())))

@@ -99,8 +99,12 @@ public final class LeaderActorFailures implements PeerFeature {
    * on this node in a term later than {@code term}. A run is successful if the actor ran for a
    * minute or stopped itself without failing.
    *
-   * <p>The leader passes the term in which an actor last failed on a follower's node. If the result
-   * is true, it may transfer leadership to that follower although the follower has asked it not to.
+   * <p>The leader calls this method for a follower that has asked not to be made the leader. If the
+   * actor has worked here since it failed there, the follower's failures may have come from an
+   * outage that affected all nodes and has ended. The leader may then transfer leadership to that
+   * follower despite the request.
+   *
+   * @param term the term in which a leader's actor last failed on the follower's node
    */
   boolean hasSucceededAfter(Term term) {
     return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));

@@ -41,7 +41,8 @@ public final class NotificationPolls implements PeerFeature {
 
   /**
    * How long the peer's status reports a lost notification as a problem. A notification is lost if
-   * the command took effect but its published values could not be serialized.
+   * the state machine has applied a command, but the values that it published for that command are
+   * too large or cannot be serialized.
    */
   private static final Duration LOSS_SHOWN_FOR = Duration.ofMinutes(10);
 

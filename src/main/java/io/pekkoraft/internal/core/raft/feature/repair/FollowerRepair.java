@@ -34,13 +34,12 @@ import java.util.function.BooleanSupplier;
  * <ul>
  *   <li>At the time of the loss, no leader had been elected in a higher term than the barrier's
  *       term, so each committed entry that this peer has lost precedes the barrier.
- *   <li>No candidate can still win with a vote that this peer has forgotten, because that
- *       candidate's log does not contain the barrier.
+ *   <li>No candidate can still win with a vote that this peer has forgotten. That candidate's log
+ *       does not contain the barrier, so the peers that stored the barrier do not vote for it.
  * </ul>
  *
- * <p>The peer then catches up like any other follower, and is complete again when its log contains
- * the barrier. If the peer restarts or the leader changes before then, the peer asks for a new
- * barrier.
+ * The peer then catches up like any other follower, and is complete again when its log contains the
+ * barrier. If the peer restarts or the leader changes before then, the peer asks for a new barrier.
  */
 public final class FollowerRepair implements PeerFeature {
   /**

@@ -24,9 +24,10 @@ import java.util.TreeMap;
  * rejects entries that it has already acknowledged, and sends a snapshot to a follower that asks
  * for one.
  *
- * <p>For a follower that may have lost journal writes, the leader appends a <em>repair
- * barrier</em>: a no-op entry that must be committed without that follower's help before the
- * follower may acknowledge entries again. {@link FollowerRepair} explains the protocol.
+ * <p>For a follower that may have lost the latest writes of its term, vote or log, the leader
+ * appends a <em>repair barrier</em>: a no-op entry that must be committed without that follower's
+ * help before the follower may acknowledge entries again. {@link FollowerRepair} explains the
+ * protocol.
  */
 public final class LeaderRepairs implements PeerFeature {
   private final PeerState state;
@@ -73,8 +74,8 @@ public final class LeaderRepairs implements PeerFeature {
    * entries that it has already acknowledged. The follower itself decides whether it has lost the
    * entries, because reordered messages can give the leader the same impression.
    *
-   * <p>A rejection whose previous index is 0 is ignored. It means that the follower had no memory
-   * for the entries, and says nothing about the follower's log.
+   * <p>A rejection whose previous index is 0 is ignored. It means that the follower had too little
+   * free memory to accept the entries, and says nothing about the follower's log.
    */
   private void checkRejection(AppendRejected reply) {
     var match = replicator.followers().match(reply.from());
@@ -118,9 +119,9 @@ public final class LeaderRepairs implements PeerFeature {
    */
   private void onSnapshotRequest(SnapshotRequest request) {
     if (successors.whyUnfit(request.from()).isPresent()) {
-      // Send nothing. The follower is unfit because it implements only an older version of the
-      // state machine than the group uses (see LeaderVersion), so it could not load the leader's
-      // snapshot.
+      // Send nothing, because the follower could not load the leader's snapshot. whyUnfit returns a
+      // reason if the follower implements only an older version of the state machine than the group
+      // uses (see LeaderVersion).
       return;
     }
     if (snapshots.includes(request.index())) {

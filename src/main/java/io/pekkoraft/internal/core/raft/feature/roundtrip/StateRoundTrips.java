@@ -20,14 +20,15 @@ import org.slf4j.event.Level;
 /**
  * Checks early that a peer could restore the state of its state machine from a snapshot.
  *
- * <p>Every snapshot is verified, but the first snapshot may be taken only after tens of thousands
- * of commands. Without this check, a developer might not learn until production that a field of the
- * state cannot be deserialized. The peer therefore asks its {@link SnapshotWriter} for a round
- * trip: the writer serializes the state in memory and reads it back. The first round trip follows
- * the first command. Further round trips run whenever the state has changed and a pause has
- * elapsed. The pause doubles with each check, up to one minute. A large state extends the pause,
- * even beyond one minute, so that the checks use at most about 1% of one processor. A failed check
- * is recorded in {@link StateFault}, which reports it in the peer's status.
+ * <p>Every new snapshot is verified by reading it back, but the first snapshot may be taken only
+ * after tens of thousands of commands. Without this check, a developer might not learn until
+ * production that a field of the state cannot be deserialized. The peer therefore asks its {@link
+ * SnapshotWriter} for a round trip: the writer serializes the state in memory and reads it back.
+ * The first round trip follows the first command. Further round trips run whenever the state has
+ * changed and a pause has elapsed. The pause doubles with each check, up to one minute. A large
+ * state extends the pause, even beyond one minute, so that the checks use at most about 1% of one
+ * processor. A failed check is recorded in {@link StateFault}, which reports it in the peer's
+ * status.
  *
  * <p>A state of more than 8 MiB is not checked in memory, because the copy would need too much time
  * and memory. Such a state is checked only when a snapshot is verified. A group with few commands

@@ -149,9 +149,9 @@ public final class LeaderTimers implements PeerFeature {
 
   /**
    * Appends the entries for one batch of due timers, and returns the index of the last entry.
-   * Clients can append commands before the next batch. A batch contains up to {@link #MIN_BATCH}
-   * timers, or as many timers as there are pending client commands if that number is higher, so
-   * that timers fire as fast as clients can start them.
+   * Clients can append commands before the next batch. The size limit of a batch is the number of
+   * pending client commands, so that timers fire as fast as clients can start them. The limit is
+   * never below {@link #MIN_BATCH}.
    */
   private LogIndex fire(TimerTable timers, EntryTimestamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
@@ -169,10 +169,13 @@ public final class LeaderTimers implements PeerFeature {
   }
 
   /**
-   * Creates the log entry that fires {@code timer}. The entry normally carries the timer's command.
-   * If the entry would exceed the size limit for client commands, it might not fit into a message
-   * to a follower. In that case the command is omitted, a warning is logged, and each peer applies
-   * the copy of the command that it keeps in its own table of pending timers.
+   * Creates the log entry that fires {@code timer}. Each peer keeps its own serialized copy of the
+   * timer's command, and these copies can differ, for example in the order of a set. The entry
+   * therefore normally carries the leader's copy, which all peers apply.
+   *
+   * <p>If the entry would exceed the size limit for client commands, it might not fit into a
+   * message to a follower. In that case the command is omitted, a warning is logged, and each peer
+   * applies its own copy.
    */
   private LogEntry entryFor(Timer timer) {
     var entry = timer.toLogEntry(state.term());

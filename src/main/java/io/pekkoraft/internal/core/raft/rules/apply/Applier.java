@@ -209,8 +209,9 @@ public final class Applier<State> {
   }
 
   /**
-   * Returns an index after which no applied entry has changed the state machine's state, the timers
-   * or the version in effect. These are the parts of a snapshot that a restore from a backup uses.
+   * Returns an upper bound for the index of the last applied entry that changed the state machine's
+   * state, the timers or the version in effect. These are the parts of a snapshot that a restore
+   * from a backup uses.
    *
    * <p>Changes to client sessions are ignored, because such a restore discards the sessions. The
    * time that passes while a timer is pending does not count as a change either.
@@ -286,12 +287,12 @@ public final class Applier<State> {
    * A committed entry that this peer cannot apply, and the reason. The peer must not skip the entry
    * on its own, because other peers may have applied it and the states would diverge.
    *
-   * @param mayHaveChanged true if the command handler is assumed to have left changes in a state
-   *     that it modifies in place. The applier reverts to the previous state object, which does not
-   *     undo such changes. The flag is set if the handler returned a new state before the failure.
-   *     It is also set if the handler failed with an error that may be specific to this peer, such
-   *     as an I/O error or too little memory, because that error may have interrupted a write to
-   *     the state
+   * @param mayHaveChanged true if the command handler may already have changed the state. This
+   *     matters for a state that is modified in place, because reverting to the previous state
+   *     object does not undo such changes. The flag is set if the handler returned an effect that
+   *     updates the state, and a later step failed. It is also set if the handler failed with an
+   *     error that may be specific to this peer, such as an I/O error or too little memory, because
+   *     that error may have interrupted a write to the state
    */
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 

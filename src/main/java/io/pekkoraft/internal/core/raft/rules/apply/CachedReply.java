@@ -26,13 +26,12 @@ import java.nio.charset.StandardCharsets;
  * </pre>
  *
  * {@code SessionTable} replaces a reply with the discarded form if the cached replies exceed their
- * total size limit.
+ * total size limit. Release 0.3.0 of this library expired sessions instead, and peers still follow
+ * that rule for log entries from a leader that ran that release. A reply must therefore have the
+ * same size on all peers, or they could disagree on which sessions exist.
  *
- * <p>A text is encoded in UTF-8, and is truncated or padded with zeros to a fixed size. The text
- * itself may differ from peer to peer, for example if it contains an object's address. Its size
- * must not differ, or peers could disagree on which sessions exist. The reason is that release
- * 0.3.0 of this library expired sessions when the cached replies exceeded their total size limit,
- * and peers still follow that rule for log entries from a leader that ran that release.
+ * <p>A text may differ from peer to peer, for example if it contains an object's address. It is
+ * therefore encoded in UTF-8 and then truncated or padded with zeros to a fixed size.
  */
 final class CachedReply {
   private static final byte RESULT = 0;

@@ -68,8 +68,11 @@ public interface CommandCodec {
   /**
    * Returns a codec that encodes exactly as release 0.3.0 of this library did: it writes {@code
    * CborSerializable} values with Pekko's {@code jackson-cbor} serializer, and rejects every value
-   * that has no serializer binding. This codec is needed because a log entry written by that
-   * release must have the same effect when it is replayed.
+   * that has no serializer binding.
+   *
+   * <p>Applying a log entry can serialize values, such as the command's result, and a failure to do
+   * so changes the outcome. The entries that a leader of release 0.3.0 appended are therefore
+   * applied with this codec, so that a replay has the same outcome as the original run.
    */
   default CommandCodec asInRelease030() {
     return this;
@@ -79,7 +82,7 @@ public interface CommandCodec {
    * A serialized value, together with the result of deserializing it again.
    *
    * @param readBack the object that was deserialized from {@code bytes}, or null if the check was
-   *     skipped, as it is for the library's own types
+   *     skipped. {@code PekkoCommandCodec} skips it for the library's own types
    */
   record Encoded(Bytes bytes, @Nullable Object readBack) {}
 }

@@ -19,7 +19,8 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  *     client cannot keep its session alive while there is no leader
  * @param version the version of the state machine under which commands are currently applied
  * @param restoredAt the index at which the group was last restored from a backup or recovered from
- *     a lost quorum. {@link CommandContext#restoredAt()} describes the value for a new group
+ *     a lost quorum. For a group that was neither restored nor recovered, it is 0 or the index at
+ *     which the group's log started (see {@link CommandContext#restoredAt()})
  * @param lastPublished the index of the last command that published values to subscribers, or 0 if
  *     there is no such command
  * @param hasLegacyRules true if the next commands were appended to the log by a leader that ran

@@ -24,8 +24,8 @@ import java.util.function.BooleanSupplier;
  *
  * <p>A replay of the log must also reject the same effects as before. Sizes in bytes depend on the
  * serializers, which may change between two replays, so this class normally limits only the number
- * of timers. Instead, the leader rejects new commands before appending them to the log, for as long
- * as the pending timers exceed {@link #MAX_TOTAL_BYTES}.
+ * of timers. The leader limits the total size instead: it rejects new commands before appending
+ * them to the log, for as long as the pending timers exceed {@link #MAX_TOTAL_BYTES}.
  *
  * <p>Release 0.3.0 of this library did reject effects because of their size. To reproduce those
  * outcomes, this class still enforces the size limits for each command that a leader running 0.3.0

@@ -232,8 +232,9 @@ public final class EntryBatch implements Iterable<LogEntry> {
     if (end(to - 1) <= limit) {
       return to;
     }
-    // Search the start offsets for the last entry that fits, because each entry ends where the next
-    // entry starts.
+    // The exclusive end is the last slot that starts at or before the limit, because each entry
+    // ends where the next entry starts. Without an exact match, that is the slot before the
+    // insertion point, which is -found - 1.
     var found = Arrays.binarySearch(starts, from, to, (int) limit);
     return found >= 0 ? found : -found - 2;
   }

@@ -61,9 +61,10 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     TIMER(8),
     /**
      * Carries only a timestamp. The delays of the state machine's timers are measured with a clock
-     * that continues from the last timestamp in the log after a restart (see {@code ElapsedClock}),
-     * so the time between that timestamp and the restart is not counted. To keep this time short,
-     * the leader appends such entries while a timer is pending.
+     * that continues from the last timestamp in the log after a restart (see {@code ElapsedClock}).
+     * The time between that timestamp and the restart is not counted, so a pending timer fires that
+     * much later. To keep this time short, the leader appends such entries while a timer is
+     * pending.
      */
     CLOCK(9),
     /**

@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.
- *   <li>The group is bootstrapped on nodes that the library has chosen in a cluster.
+ *   <li>A group of {@code ClusterRaft}, whose peers the library places on nodes, is bootstrapped.
  *   <li>A plain group (a group whose peers the application spawns itself) is bootstrapped, and
  *       either an earlier group was deleted or the state machine issues fencing tokens.
  * </ul>

@@ -91,8 +91,8 @@ public final class RaftLog {
   }
 
   /**
-   * Returns the serialized size of the entries, in bytes. Entries that were unloaded from memory
-   * are included with their former heap size.
+   * Returns the serialized size of the entries, in bytes. For entries that were unloaded from
+   * memory, only their former heap size is known, so that size is counted instead.
    */
   public long bytes() {
     return entries.bytes() + unloadedBytes;
@@ -375,7 +375,8 @@ public final class RaftLog {
   }
 
   // Skipped commands: a SKIP entry makes all peers skip an earlier command instead of applying it.
-  // The leader appends such an entry at an operator's request when the command cannot be applied.
+  // The leader appends such an entry at an operator's request when applying the command fails. Some
+  // peers may nevertheless have applied the command successfully.
 
   /**
    * Returns the index of the {@code SKIP} entry that skips the command at {@code index}, or empty

@@ -20,9 +20,9 @@ import java.util.Objects;
  *     member (one of the peers with which the group was first started), or {@link
  *     Configuration#NONE} if a leader added the peer later
  * @param formerGroup {@link GroupId#NONE} except in two cases. If an operator has {@linkplain
- *     #forced forced this peer into a new group}, it is the peer's previous group. If a group has
- *     {@linkplain #mismatchReportedBy reported that it knows this peer under another incarnation},
- *     it is that group, and the peer belongs to no group
+ *     #forced forced this peer into a new group}, the value is the peer's previous group. If a
+ *     group has {@linkplain #mismatchReportedBy reported that it knows this peer under another
+ *     incarnation}, the value is the reporting group, and the peer belongs to no group
  */
 public record PeerIdentity(
     Incarnation incarnation,

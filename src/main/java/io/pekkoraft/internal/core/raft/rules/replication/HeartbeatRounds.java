@@ -12,7 +12,8 @@ import java.util.TreeSet;
 
 /**
  * Tracks a leader's heartbeat rounds, which let the leader prove that it was still the leader at a
- * given time. Linearizable reads and the leader lease rely on this proof (thesis §6.2, §6.4).
+ * given time. Linearizable reads and the leader lease rely on this proof (Ongaro's thesis §6.2,
+ * §6.4).
  *
  * <p>The leader includes an increasing round number in its messages, and each reply repeats that
  * number. A reply to a round proves that the follower had not seen a newer term when the round

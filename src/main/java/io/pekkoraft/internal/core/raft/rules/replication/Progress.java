@@ -34,8 +34,8 @@ import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
  */
 public final class Progress {
   /**
-   * The entries in flight count as bulk data if their total size is at least this many bytes. So
-   * much data may occupy a slow link for a noticeable part of a heartbeat interval.
+   * The entries in flight count as bulk data if their total size is at least this many bytes. Data
+   * of this size may occupy a slow link for a noticeable part of a heartbeat interval.
    */
   private static final int BULK_BYTES = 32 * 1024;
 
@@ -176,7 +176,7 @@ public final class Progress {
       return false;
     }
     if (probeRound <= answeredRound) {
-      isProbeLarge = false; // The probe is no longer in flight.
+      isProbeLarge = false; // A large probe no longer counts as bulk data in flight.
     }
     var wasSent = state == State.PROBE ? previous.equals(next.previous()) : next.isAfter(previous);
     // Never move back to entries that the follower has acknowledged. If the follower's disk has

@@ -170,8 +170,8 @@ public final class SessionTable {
           applyingSession);
     }
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
-      // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
-      // other sessions, and then this one as well.
+      // Even without its reply contents, this session alone exceeds the limit. Remove it now:
+      // expireExcess() would first expire all other sessions, and then this one as well.
       remove(applyingSession);
     }
     applyingNumber = null;
@@ -342,8 +342,9 @@ public final class SessionTable {
        */
       ALREADY_APPLIED,
       /**
-       * The command is not applied, because it is a late copy of a command whose reply the client
-       * no longer needs.
+       * The command is not applied, because it is a late copy. The client has reported through
+       * {@link SerialNumber#lowestUnanswered} that it no longer waits for this command, so the
+       * table keeps no reply for it.
        */
       REPLY_DISCARDED,
       /**

@@ -205,11 +205,14 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that the received snapshot cannot be installed yet, because the state machine keeps its
-   * data on disk and that data is older than the snapshot. The leader's next probe starts a new
-   * attempt.
+   * Records that the received snapshot cannot be installed yet. The leader's next probe starts a
+   * new attempt.
    *
-   * @param isCopying true if the follower is already copying the data from another node
+   * <p>This happens only if the state machine keeps data on disk. Its snapshots do not contain that
+   * data, and can be installed only if the follower's data is at least as recent as the snapshot. A
+   * follower with older data must first copy the data from another node, outside of Raft.
+   *
+   * @param isCopying true if the follower is already copying the data
    * @return the reply for the leader, or empty if the attempt is outdated
    */
   public Optional<SnapshotAck> dataBehind(Attempt reportedAttempt, boolean isCopying) {
@@ -250,7 +253,7 @@ public final class SnapshotReceiver {
 
   /**
    * Returns the reply to {@code chunk} for a follower that cannot install the snapshot until it has
-   * finished copying its state machine's on-disk data from another node.
+   * finished copying its state machine's on-disk data from another node; see {@link #dataBehind}.
    */
   public static SnapshotAck replyCopying(SnapshotChunk chunk) {
     return new SnapshotAck(chunk.transfer(), chunk.round(), 0, 0, Decision.COPYING);

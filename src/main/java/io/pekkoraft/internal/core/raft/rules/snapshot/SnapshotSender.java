@@ -177,10 +177,10 @@ public final class SnapshotSender {
       // was sent after the missing chunk causes the same GAP reply.
       round++;
     }
-    // A GAP reply (a chunk is missing) with `ack.accepted() < written` is ignored. It means that
-    // the follower has lost content that it had reported as written. The leader then waits for the
-    // timeout before it probes again, so that a faulty disk on the follower does not cause a tight
-    // loop.
+    // A GAP reply (a chunk is missing) is ignored if the offset from which it asks to resume,
+    // `ack.accepted()`, is below `written`. Such a reply means that the follower has lost content
+    // that it had reported as written. The leader then waits for the timeout before it probes
+    // again, so that a faulty disk on the follower does not cause a tight loop.
   }
 
   private void continueFrom(SnapshotAck ack) {
