@@ -128,8 +128,8 @@ public record Problem(
     /**
      * The peer's state cannot be serialized, or is not read back as the same state. The peer cannot
      * take snapshots, so its log keeps growing. Commands are rejected once the log has reached its
-     * size limit ({@code pekko-raft.snapshots.max-log-size}). The text of the problem names the
-     * affected class and property.
+     * size limit ({@code pekko-raft.snapshots.max-log-size}). The text of the problem normally
+     * names the affected class and property.
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
@@ -305,7 +305,8 @@ public record Problem(
     /**
      * An instance of a projection has failed three times without making progress, or has reached
      * its maximum number of restarts ({@code max-restarts}). The text of the problem names the
-     * instances. It omits the exception, which may quote an event.
+     * instance, or gives the number of instances if there are several. It omits the exception,
+     * which may quote an event.
      */
     PROJECTION_FAILING(Severity.WARNING),
 

@@ -218,10 +218,9 @@ public final class RaftClient {
    * Closes the client. Further requests fail with an {@link IllegalStateException}. The client
    * waits for the replies to the requests in flight, closes its session, and stops.
    *
-   * @return a future that completes when the client has stopped. It completes at the latest after
-   *     twice {@code pekko-raft.client.timeout}, plus a margin of 2 s. For a group that has just
-   *     been started, add the remainder of the 30 s that the group is given to elect its first
-   *     leader
+   * @return a future that completes when the client has stopped. It normally completes within twice
+   *     {@code pekko-raft.client.timeout}, plus a margin of 2 s. For a group that has just been
+   *     started, add the remainder of the 30 s that the group is given to elect its first leader
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();

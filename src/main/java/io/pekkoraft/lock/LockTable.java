@@ -27,9 +27,9 @@ record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open
    * table is empty, and grants no lock until it is {@linkplain #reopened reopened}.
    *
    * <p>If this table has never been used, the new table grants locks immediately. Without this
-   * special case, every new Raft group would have to wait before its first grant. The reason is
-   * that {@code CommandContext.restoredAt()} reports the creation of any group as a restore,
-   * because the group might replace a former group of the same name.
+   * special case, every new Raft group for locks would have to wait before its first grant. The
+   * reason is that {@code CommandContext.restoredAt()} reports the creation of such a group as a
+   * restore, because the group might replace a former group of the same name.
    */
   LockTable afterRestore(long index) {
     return new LockTable(EMPTY.locks, index, restoredAt == UNUSED);

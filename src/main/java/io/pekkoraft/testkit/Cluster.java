@@ -201,8 +201,8 @@ public final class Cluster {
   /**
    * Starts a simulated failure detector for each peer's process. Followers can then notice that
    * their leader's process has stopped, and start an election before their election timeout
-   * expires. Until this method is called, only timeouts start elections. {@link Chaos} calls it in
-   * half of its runs.
+   * expires. Until this method is called, followers notice this only through that timeout. {@link
+   * Chaos} calls this method in half of its runs.
    */
   public void startFailureDetectors() {
     processes.startFailureDetectors();

@@ -223,8 +223,8 @@ public final class Network {
 
   /**
    * Makes the network unreliable from now on: it delays half of the replies to append, vote,
-   * pre-vote and read index requests. It also loses 2% of all messages, including those of clients,
-   * and duplicates 20% of the messages between peers.
+   * pre-vote and read index requests. It also loses 2% of all messages, including those of separate
+   * client processes, and duplicates 20% of the messages between peers.
    *
    * @param maxDelay the maximum additional delay of a reply
    */

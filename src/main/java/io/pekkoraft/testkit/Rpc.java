@@ -87,8 +87,8 @@ public sealed interface Rpc {
 
   /**
    * A request with which a peer asks, before it becomes a candidate, whether it could win an
-   * election in the term after {@code term} (Ongaro's thesis, §9.6). The request does not change
-   * the receiver's state.
+   * election in the term after {@code term} (Ongaro's thesis, §9.6). The request normally does not
+   * change the receiver's state.
    */
   record PreVote(Term term, PeerId candidateId, LogIndex lastLogIndex, Term lastLogTerm)
       implements Rpc {}

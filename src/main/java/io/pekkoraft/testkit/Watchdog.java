@@ -28,8 +28,8 @@ import org.apache.pekko.annotation.InternalApi;
  * if it hangs. The numbers that {@code ThreadLocalRandom} produces depend on the id of the thread,
  * so two runs with the same seed would differ if each had its own thread.
  *
- * <p>This class is not part of the public API. It is public only because the library's mutation
- * tests use several class loaders, and package access does not work across class loaders.
+ * <p>This class is not part of the public API. It is public because the library's own tests use it
+ * from other packages and class loaders.
  */
 @InternalApi
 public final class Watchdog {

@@ -59,8 +59,9 @@ public final class ClusterRaft implements Extension {
    * <p>The group is bootstrapped when the number of storing nodes that have made this call reaches
    * the cluster's number of replicas per group (3 by default). It serves requests a few seconds
    * later. During the first 30 seconds after this call, requests wait for the group. If the group
-   * is still not ready after these 30 seconds, they fail with {@link
-   * io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting for.
+   * is still not ready after these 30 seconds plus the normal request timeout, they fail with
+   * {@link io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting
+   * for.
    *
    * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names that
    *     consist of {@code events-} and a number, and names that begin with {@code raft-}, are

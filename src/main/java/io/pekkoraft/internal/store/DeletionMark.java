@@ -6,9 +6,9 @@ package io.pekkoraft.internal.store;
  * all its events. An offset is the position of a write in the order of all writes to the event
  * store.
  *
- * <p>The operator commands {@code delete-entity} and {@code erase} delete a whole entity in such a
- * way that projections which start later do not need its events (see {@link
- * EventRequest.DeleteEntity#isRemoval}). The mark for such events also has the offset of the
+ * <p>Some operations, such as the operator commands {@code delete-entity} and {@code erase}, delete
+ * a whole entity in such a way that projections which start later do not need its events (see
+ * {@link EventRequest.DeleteEntity#isRemoval}). The mark for such events also has the offset of the
  * deletion. A projection that started from scratch after that offset ignores the mark. A projection
  * that continues from earlier results cannot ignore it, because it may already have processed some
  * events of the entity.
@@ -16,8 +16,8 @@ package io.pekkoraft.internal.store;
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
  *     queries for one tag or one entity type
  * @param offset the highest offset among the events for which this mark stands
- * @param removedAt the offset of the write with which such a command deleted the whole entity, or 0
- *     if the events were deleted in another way
+ * @param removedAt the offset of the write with which such an operation deleted the whole entity,
+ *     or 0 if the events were deleted in another way
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
   /**

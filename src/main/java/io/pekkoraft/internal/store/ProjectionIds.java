@@ -10,9 +10,9 @@ import java.util.Optional;
  */
 public final class ProjectionIds {
   /**
-   * The prefix of all reserved ids. The application's persistence ids are stored in the form that
-   * their {@code Namespace} gives them. That form never starts with this prefix, so it cannot
-   * collide with a reserved id.
+   * The prefix of the ids that are reserved for projections. The application's persistence ids are
+   * stored in the form that their {@code Namespace} gives them. That form never starts with this
+   * prefix, so it cannot collide with a reserved id.
    */
   private static final String ID_PREFIX = "@:projection/";
 

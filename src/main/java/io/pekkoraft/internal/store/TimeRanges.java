@@ -10,7 +10,8 @@ import java.util.List;
  * clocks can be set back.
  *
  * @param ranges the ranges of offsets, which are disjoint and in ascending order
- * @param end the last offset of the group. Any higher offset is assigned after the request was sent
+ * @param end the last offset of the group. A write with a higher offset had not completed when the
+ *     request was sent
  * @param importedTo the offset up to which the offsets were assigned by another journal or store.
  *     The ranges say nothing about the times of those offsets
  * @param undeleted the ranges of offsets that an {@link EventRequest.Undelete} assigned to the

@@ -19,14 +19,14 @@ import org.apache.pekko.annotation.ApiMayChange;
  *
  * Stop an actor before you delete data that it needs. This class does not check whether an entity
  * can still recover after the deletion, or whether a projection still needs the data. The command
- * {@code ctl cleanup} of the command-line tool does make such checks.
+ * {@code ctl cleanup} of the command-line tool can show the consequences of a deletion in advance.
  *
  * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
- * repeat. The state is deleted first. The event store keeps deleted data for a limited time if a
- * projection has not processed it yet, and the reset waits for such projections. If they do not
- * catch up within {@code pekko-raft.persistence.timeout}, the operation fails with an {@link
- * IllegalStateException}, and the data stays deleted.
+ * repeat. The operation first deletes the state, and stores a record of the deletion for queries to
+ * deliver. The reset discards that record, so it waits until the projections have processed it. If
+ * they do not catch up within {@code pekko-raft.persistence.timeout}, the operation fails with an
+ * {@link IllegalStateException}, and the data stays deleted.
  *
  * <p>This class is thread-safe. Each change is recorded in the audit log (the logger {@code
  * io.pekkoraft.audit}). An operation fails if the event store does not answer within {@code

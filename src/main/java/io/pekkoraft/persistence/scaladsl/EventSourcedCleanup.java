@@ -23,7 +23,7 @@ import scala.jdk.javaapi.OptionConverters;
  *
  * Stop an actor before you delete data that it needs. This class does not check whether an entity
  * can still recover after the deletion, or whether a projection still needs the data. The command
- * {@code ctl cleanup} of the command-line tool does make such checks.
+ * {@code ctl cleanup} of the command-line tool does check whether the entity can still recover.
  *
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would

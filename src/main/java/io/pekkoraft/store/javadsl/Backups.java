@@ -125,8 +125,8 @@ public final class Backups {
    * Returns the last complete backup of the cluster, regardless of which node or command created
    * it. This method does not block. If this node was down or unreachable when the backup was made,
    * this call may not return that backup yet. Calling this method makes the node ask the other
-   * nodes in the background, so a later call returns the backup. The result does not indicate
-   * whether the backup's files still exist or are intact.
+   * nodes in the background, at most once every 15 seconds, so a later call returns the backup. The
+   * result does not indicate whether the backup's files still exist or are intact.
    */
   public Optional<BackupInfo> last() {
     return node.last();

@@ -43,7 +43,7 @@ import org.apache.pekko.Done;
  * <p>Because a run may remove data, it accepts only a target to which no application has written.
  * The target must be empty, be marked as an unfinished import, or be unchanged since an import
  * finished. A run may be killed at any point. The next run then copies again the ids that the
- * killed run was going to change.
+ * killed run was going to change but had not finished.
  */
 public final class JournalImport implements AutoCloseable {
   /**
@@ -159,8 +159,8 @@ public final class JournalImport implements AutoCloseable {
   /**
    * Updates the import log durably so that it no longer contains the ids that this run will change.
    * This must happen before the first write to these ids, because a killed run leaves it unknown
-   * which of their rows the target has. The next run then removes these ids from the target, as it
-   * does with every id that is not in the log.
+   * which of their rows the target has. An id returns to the log once it has been copied, and the
+   * next run removes from the target every id that is not in the log.
    */
   private void forgetIdsThatWillChange() {
     var copied = log.copied();

@@ -77,8 +77,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>This class also maintains the <em>mark</em>, a string that is stored in the event store while
  * an import is unfinished and that identifies this import. An application that started on a partial
  * copy would recover its entities without their latest events. {@link #guardDirectory} therefore
- * reflects the mark in a marker file in the node's data directory, and the application does not
- * start on a directory with that file.
+ * reflects the mark in a marker (an empty subdirectory) in the node's data directory, and the
+ * application does not start on a data directory with that marker.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;
@@ -159,8 +159,9 @@ public final class RaftStorage {
   }
 
   /**
-   * Creates a marker file in this node's data directory if any namespace has an unfinished import,
-   * and otherwise removes that file. The application does not start on a directory with this file.
+   * Creates a marker (an empty subdirectory) in this node's data directory if any namespace has an
+   * unfinished import, and otherwise removes that marker. The application does not start on a data
+   * directory with this marker.
    *
    * @return true if an import is unfinished
    */

@@ -76,8 +76,8 @@ public sealed interface NodeMessage {
    * @param groupId the id that the sending node expects the group to have, or {@link GroupId#NONE}
    *     if a group with any id may answer. The id distinguishes groups that have the same name
    * @param deletedGroupId the id of an earlier group with the same name that the sending node has
-   *     deleted, or {@link GroupId#NONE} if there is no such group. The deleted group must not
-   *     answer
+   *     deleted and is waiting to replace with a new group, or {@link GroupId#NONE} if there is no
+   *     such group. The deleted group must not answer
    * @param request the request, serialized by {@code ClientMessageFormat}
    */
   record ClientRequest(

@@ -33,7 +33,7 @@ import org.apache.pekko.actor.Address;
  * </ul>
  *
  * The node of a listed or announced peer may send requests to any group. A node that is known only
- * through a discovered peer may send requests only to that peer's group.
+ * through a discovered peer may normally send requests only to that peer's group.
  *
  * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
  * peers. A client becomes <em>active</em> with its first message, and from then on is among the

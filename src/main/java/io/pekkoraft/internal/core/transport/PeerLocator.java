@@ -46,8 +46,9 @@ public interface PeerLocator {
 
   /**
    * Returns true if a separate readiness check ({@code QuorumCondition}) is responsible for the
-   * quorums of this locator's groups. That check considers all these groups together. The node's
-   * other checks then do not fail merely because a peer of these groups cannot reach a quorum.
+   * quorums of this locator's groups. That check decides whether a missing quorum makes the node
+   * unready. The node's other checks then do not fail merely because a peer of these groups cannot
+   * reach a quorum.
    */
   default boolean checksQuorums() {
     return false;

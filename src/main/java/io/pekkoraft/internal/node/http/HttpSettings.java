@@ -68,7 +68,7 @@ record HttpSettings(
   }
 
   /**
-   * Wraps a route so that it accepts only requests whose {@code Host} header names this server.
+   * Wraps a route so that it rejects requests whose {@code Host} header does not name this server.
    * This protects a server without an admin token against DNS rebinding (see {@link AllowedHosts}).
    * If an admin token is configured, returns the route unchanged.
    *

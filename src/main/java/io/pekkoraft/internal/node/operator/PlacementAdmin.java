@@ -87,11 +87,11 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Changes the number of replicas of all groups, including the placement group, while the groups
-   * keep serving requests. Each group gains or loses one replica at a time. A replica is not
-   * removed while the group's other replicas have no reachable quorum. {@link #status} is
-   * {@linkplain PlacementStatus#balanced balanced} only when all groups have the new number of
-   * replicas.
+   * Changes the number of replicas of all groups while the groups keep serving requests. This
+   * includes the placement group, except that it keeps at least five replicas in a large cluster.
+   * Each group gains or loses one replica at a time. A replica is not removed while the group's
+   * other replicas have no reachable quorum. {@link #status} is {@linkplain
+   * PlacementStatus#balanced balanced} only when the change is complete in all groups.
    *
    * @param replicas the new number, from 1 to 9. Three replicas tolerate the failure of one node,
    *     and five tolerate the failure of two nodes

@@ -213,9 +213,9 @@ public final class ClusterErasure {
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
-    // REFUSED means that the OwnershipCheck forbids this cluster to write to the archive, so
-    // waiting would not help. Report the archive as ABSENT (not working on the request) instead of
-    // ERASING, so that the caller stops waiting.
+    // REFUSED means that waiting would not help, for example because the OwnershipCheck forbids
+    // this cluster to write to the archive. Report the archive as ABSENT (not working on the
+    // request) instead of ERASING, so that the caller stops waiting.
     var isRefused =
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;

@@ -105,9 +105,9 @@ record ErasureSchedule(Duration eraseWithin) {
    * {@code erase-within} have elapsed since the deletion: the usual half, plus that eighth.
    *
    * <p>The delay matters if a projection is paused for a long time. The store then retains each
-   * deleted event for that projection, and removes it from the database only when half of {@code
-   * erase-within} has elapsed since its deletion. That is also the age at which a deletion makes a
-   * pass due, so without the delay each such event would cause its own pass.
+   * deleted event for that projection, and removes it from the database only when almost half of
+   * {@code erase-within} has elapsed since its deletion. That is about the age at which a deletion
+   * makes a pass due, so without the delay each such event could cause its own pass.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
     return !mayRepeat(lastPass, now)

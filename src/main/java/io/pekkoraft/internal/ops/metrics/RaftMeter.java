@@ -83,7 +83,10 @@ public enum RaftMeter {
    */
   ERASURE_OVERDUE(
       "erasure.overdue", Unit.SECONDS, "Time since this node should have erased deleted data."),
-  /** The skew is relative to the time on which a majority of the nodes agrees. */
+  /**
+   * The skew is normally relative to the time on which a majority of the nodes agrees. If that time
+   * has recently jumped, the skew is measured as if it had not jumped.
+   */
   CLOCK_SKEW(
       "clock.skew",
       Unit.SECONDS,

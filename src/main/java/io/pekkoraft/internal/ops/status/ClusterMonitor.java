@@ -108,8 +108,8 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Returns the status of the cluster, which is collected by querying all peers and nodes. No
-   * quorum is needed. The collection waits at most 2 seconds for the response of a peer or node,
-   * and then continues without it. Calls within one second share the same result.
+   * quorum is needed. The collection normally waits at most 2 seconds for the response of a peer or
+   * node, and then continues without it. Calls within one second share the same result.
    */
   public CompletionStage<ClusterStatus> status() {
     return status.get();

@@ -90,8 +90,8 @@ record ProjectionDiagnosis(
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
     // Omit stored instances that an operator has retired, or whose slices other instances have
     // taken over. Also omit an instance for which the store has recorded neither the tags or slices
-    // that it reads nor an offset. Such an instance has never run, for example because the store
-    // refused to register it. If the deployment that added the instance is rolled back, the
+    // that it reads nor an offset. Such an instance may never have run, for example because the
+    // store refused to register it. If the deployment that added the instance is rolled back, the
     // instance would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())

@@ -10,9 +10,9 @@ import java.util.Optional;
  * @param instance the key of the instance's {@code ProjectionId}
  * @param offset the offset of the event, as text. For {@link Reason#MOVED}, the new offset of the
  *     instance
- * @param persistenceId the persistence id of the event. It is empty in three cases: the reason is
- *     {@link Reason#MOVED}; the event is not from this event store; or the event has been deleted
- *     and its persistence id was not recorded with the skip
+ * @param persistenceId the persistence id of the event. It is empty for {@link Reason#MOVED}. It is
+ *     also empty if it was not recorded with the skip and the event cannot be looked up, for
+ *     example because the event has been deleted or is not from this event store
  * @param sequenceNr the sequence number of the event, or the revision of a durable state. Empty in
  *     the same cases as {@code persistenceId}
  * @param cause the class name of the exception that caused the skip. The message of the exception

@@ -24,11 +24,11 @@ import org.apache.pekko.Done;
  *   <li>{@link ChangeConsent} records that an operator agrees to a gap in advance, before any event
  *       is known to be missing ({@code GIVE}). If a gap is found later, the same kind of request
  *       turns that consent into an accepted gap ({@code USE}).
- *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type: the offset of the
- *       store's latest write just before the build first reads that tag or type. The build still
- *       reads the earlier events, except those of entities that an operator had deleted as a whole
- *       by then. It receives no event of such an entity, so it has no partial history of it, and
- *       the missing events are not a gap. See {@link SourceStarts}.
+ *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
+ *       offset of the store's latest write just before the build first reads that tag or type. The
+ *       build still reads the earlier events, except those of entities that an operator had by then
+ *       deleted as a whole by naming their ids. It receives no event of such an entity, so it has
+ *       no partial history of it, and the missing events are not a gap. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

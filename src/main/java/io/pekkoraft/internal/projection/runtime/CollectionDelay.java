@@ -24,9 +24,9 @@ import org.apache.pekko.Done;
  * <p>A reader on any node waits by sending a request to the leader of the view's Raft group, so
  * only that leader is aware of the reader. During a pause, the instance therefore keeps a {@link
  * WatchWaits} long poll open at that leader, and the response ends the pause. If the response
- * reports a waiting reader, the instance makes no pauses during the next second, and polls again
- * before that second is over. As long as readers keep waiting, each poll thus extends the period
- * without pauses.
+ * reports a waiting reader, the instance makes no pauses during the next second. If events keep
+ * arriving, it polls again before that second is over. As long as readers keep waiting, each poll
+ * thus extends the period without pauses.
  *
  * <p>This class is thread-safe.
  */

@@ -63,8 +63,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
    * its own, and gets E-1:
    *
    * <ul>
-   *   <li>The event has more than four parts. All parts from the third to the second-to-last then
-   *       share E-1.
+   *   <li>The event has more than four parts. All parts from the fourth to the second-to-last then
+   *       get E-1, which is the offset of the third part.
    *   <li>The event has kept its offset from another journal, which left no offsets unused. All
    *       parts except the last then get E-1. For example, if such an event at offset 100 is split
    *       in two, its first part gets 99, which may also be the offset of the previous event.

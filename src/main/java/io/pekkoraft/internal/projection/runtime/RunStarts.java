@@ -63,8 +63,8 @@ final class RunStarts {
    * {@link SourceStarts#isFromScratch}.
    *
    * <p>Before it stores a start, this method records in the store that the projection reads the
-   * feeds (see {@link RecordedSources}). Only from then on does the store retain the events of a
-   * deleted entity until the projection has processed them.
+   * feeds (see {@link RecordedSources}). This ensures that, if an entity is deleted after the
+   * start, the store retains its events so that the projection can process them.
    */
   CompletionStage<Map<Feed, Long>> of(List<Feed> query) {
     CompletionStage<?> fixed = CompletableFuture.completedStage(query);

@@ -180,8 +180,8 @@ public final class ProjectionRequests {
    *
    * <p>The store normally retains deleted events until an instance has processed them, but does not
    * do so for a retired instance. There is one exception. If other instances still read other
-   * slices of the same entity type, the projection still needs that type. The retired instance's
-   * slices then count as unprocessed, and their deleted events are retained.
+   * slices of the same entity type, the projection still needs that type. The deleted events that
+   * the retired instance has not processed are then still retained.
    *
    * @param basedOn the expected revision of the instance's offset. The request does nothing if the
    *     stored revision differs

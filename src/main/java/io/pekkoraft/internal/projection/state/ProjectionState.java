@@ -286,10 +286,11 @@ public record ProjectionState(
     }
 
     /**
-     * Returns true if other instances have taken over all slices of this instance in a {@link
-     * SliceHandover}. Such an instance stays in the store, so that the {@linkplain
-     * StoredOffset#revision revisions} of its offset never repeat. Despite its name, this method is
-     * unrelated to the command {@code ctl retire}, which sets {@link #isGivenUp}.
+     * Returns true if the instance reads only slice ranges but owns none of their slices, normally
+     * because other instances have taken them all over in a {@link SliceHandover}. Such an instance
+     * stays in the store, so that the {@linkplain StoredOffset#revision revisions} of its offset
+     * never repeat. Despite its name, this method is unrelated to the command {@code ctl retire},
+     * which sets {@link #isGivenUp}.
      */
     public boolean isRetired() {
       return !sources.isEmpty()

@@ -228,6 +228,7 @@ public final class SliceHandover {
 
   /**
    * Returns true if the instance now reads different slice ranges than it had registered before.
+   * The ranges of a newly added entity type do not count.
    */
   private boolean hasOtherSlices() {
     return !sources.containsAll(bySlices(before.sources()))

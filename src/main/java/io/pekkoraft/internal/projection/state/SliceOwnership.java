@@ -14,8 +14,8 @@ import java.util.List;
  *     instance has stopped reading it, for example with a new release of the application. The
  *     instance keeps such a range so that the next owner knows how far the range is processed
  * @param changedAt the revision (the number of writes) that the instance's stored offset had right
- *     after the last handover, or 0 if there has been no handover. A running instance detects a
- *     handover by an increase of {@code changedAt}
+ *     after {@link SliceHandover} last wrote it, normally in a handover, or 0 if that has never
+ *     happened. A running instance detects a handover by an increase of {@code changedAt}
  * @param askedAt the time at which another instance asked to take over some of the slices, in
  *     milliseconds since 1970, or 0 if no such request is pending. An owner that is still running
  *     resets the value to 0, and thereby keeps the slices. If it does not do so within {@link

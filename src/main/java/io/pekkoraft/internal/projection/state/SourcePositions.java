@@ -92,9 +92,9 @@ public final class SourcePositions {
 
   /**
    * Returns the last positions of the retired ("given up") instances. An operator retires an
-   * instance with {@code ctl retire} to declare that it no longer runs. The store does not retain
-   * deleted events for a retired instance, and the projection has not processed the events after
-   * these positions.
+   * instance with {@code ctl retire} to declare that it no longer runs. The store normally does not
+   * retain deleted events for a retired instance, and the projection has not processed the events
+   * after these positions.
    */
   public static List<Position> ofGivenUp(ProjectionState state) {
     return state.instances().stream()

@@ -219,7 +219,7 @@ public record ViewState(
 
   /**
    * Returns the state after a release that declares only the given tables has processed events. All
-   * other tables are marked with {@link Table#lacksEvents}. The mark cannot be set when a release
+   * other tables are marked with {@link Table#lacksEvents}. They cannot be marked when the release
    * starts, because two releases may both start before the first event is processed, and it is then
    * still unknown which of them will process events.
    */

@@ -43,7 +43,8 @@ final class RowBuffer {
 
   /**
    * The maximum size of a commit that fits in one Raft command. A larger commit is stored in
-   * pieces, with several commands. Only a transaction with a single step may make such a commit.
+   * pieces, with several commands. A transaction includes more than one step only if its estimated
+   * size stays below this limit.
    */
   final int maxBytes;
 

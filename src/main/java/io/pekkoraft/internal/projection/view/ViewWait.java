@@ -226,10 +226,10 @@ final class ViewWait {
    * skipped (passed without processing it), or swept (physically removed) before the projection
    * read it.
    *
-   * <p>The store keeps a list of the skipped events. A skip that is on the list fails only a wait
-   * for that event or for a later event of the same entity. A wait for {@link WaitGoal.Current}
-   * ignores the listed skips, because a single skip would otherwise make all later waits of that
-   * kind fail.
+   * <p>The store keeps a list of the skipped events. A skip that is on the list normally fails only
+   * a wait for that event or for a later event of the same entity. A wait for {@link
+   * WaitGoal.Current} ignores the listed skips, because a single skip would otherwise make all
+   * later waits of that kind fail.
    *
    * <p>Every wait fails if the list may be incomplete, because it is then unknown which events the
    * view lacks. This happens in three cases:

@@ -253,7 +253,7 @@ public final class ViewWriter {
    *
    * <p>The leader's validation of the reads cannot replace this repetition, for two reasons. First,
    * the leader compares only the revision numbers of rows, so it does not notice a corrupt value.
-   * Second, the leader can reject a transaction as too large without having validated its reads.
+   * Second, a transaction can be rejected as too large before it reaches the leader.
    */
   private final class Attempts {
     final List<? extends Step> steps;
@@ -379,8 +379,8 @@ public final class ViewWriter {
    * <p>This decides what happens when the application's function for an index throws. An index in
    * use must contain every row, so the processing of the envelope fails. No reader relies on an
    * index that is not in use, so the processing continues, and the index is marked as failed. A
-   * failed index answers no queries until a new release of the application corrects it. See {@link
-   * IndexFailures}.
+   * failed index normally answers no queries until a new release of the application corrects it.
+   * See {@link IndexFailures}.
    */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());

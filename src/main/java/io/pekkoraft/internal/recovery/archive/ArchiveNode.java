@@ -56,7 +56,8 @@ import org.slf4j.LoggerFactory;
  *
  * Every node on which the archive is enabled runs these jobs, but only the node that leads the
  * first Raft group of the event store uploads data. In lowercase, <em>the archiver</em> means that
- * node. The application's writes never wait for the jobs.
+ * node. The application's writes never wait for an upload, but the start of a base backup pauses
+ * them briefly.
  *
  * <p>The {@link OwnershipCheck} forbids the cluster to write to the archive location if the
  * location does not seem to hold this cluster's archive, for example because it was emptied or

@@ -34,8 +34,8 @@ import java.util.stream.LongStream;
  *
  * <p>Two {@code backup promote} commands may promote the same standby at the same time. The second
  * command then reuses the first command's promotion, and creates the ".shared" object. A command
- * that fails normally revokes its promotion. It must not do so if that object exists, because the
- * second command may have succeeded.
+ * that finds that the cluster has resumed normally revokes its promotion. It must not do so if that
+ * object exists, because the second command may have succeeded.
  *
  * <p>The setting {@code archive.final-segment = off} makes a node ignore stops and promotions. An
  * operator uses it to reopen a closed node whose archive is lost.
@@ -148,9 +148,9 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Records a promotion without requiring a final segment. Each node of the former cluster starts
-   * to reject writes as soon as it finds the promotion in the archive, unless the node runs with
-   * {@code archive.final-segment = off}.
+   * Records a promotion without requiring a final segment. Each node of the former cluster normally
+   * starts to reject writes as soon as it finds the promotion in the archive. It does not do so if,
+   * for example, it runs with {@code archive.final-segment = off}.
    */
   public void promoteByForce(String standby) {
     createPromotion(newPromotionId(standby));

@@ -49,11 +49,11 @@ import java.util.function.Predicate;
  * snapshots of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads
  * a group's snapshot again if the file is corrupt or no longer exists.
  *
- * <p>A snapshot also records the remaining delay of each pending timer of the state machine. That
- * delay shrinks even in an idle group. If this always counted as a change, the group's snapshot
- * would be uploaded in every interval. It therefore counts as a change only in the runs that verify
- * the snapshots. After a restore, a timer waits for the recorded delay, so it fires late by the age
- * of the snapshot.
+ * <p>A snapshot also records the remaining delay of each pending timer that the state machine has
+ * started with a delay. That delay shrinks even in an idle group. If this always counted as a
+ * change, the group's snapshot would be uploaded in every interval. It therefore counts as a change
+ * only in the runs that verify the snapshots. After a restore, such a timer waits for the recorded
+ * delay, so it fires late by the age of the snapshot.
  */
 final class MachineSnapshotTask implements BackgroundJob {
   private final ArchivedMachines archived;

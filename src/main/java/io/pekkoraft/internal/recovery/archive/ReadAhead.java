@@ -40,9 +40,10 @@ final class ReadAhead {
 
   /**
    * Returns a segment. If the segment is smaller than half of {@link #MAX_BYTES}, the method also
-   * starts downloading the following segments. If the advance download of the segment has failed,
-   * {@link RestorePlanner#read} reads it again, and throws an error with an explanation if that
-   * also fails.
+   * starts downloading the following segments, provided that the archive's storage uses read-ahead
+   * (S3 does, a directory does not). If the advance download of the segment has failed, {@link
+   * RestorePlanner#read} reads it again, and throws an error with an explanation if that also
+   * fails.
    */
   Archive.StoredSegment read(long segment) {
     var stored = downloaded(segment).orElseGet(() -> planner.read(segment));

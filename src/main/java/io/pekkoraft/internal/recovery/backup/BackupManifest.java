@@ -51,8 +51,8 @@ import java.util.stream.Stream;
  * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
  *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
  *     The list contains the groups from which no snapshot could be obtained. It also repeats the
- *     groups in {@code unchangedMachineGroups}, because a restore with version 0.3.0 of the library
- *     ignores that field, and would otherwise regard the unchanged groups as deleted
+ *     groups in {@code unchangedMachineGroups}, because a restore regards a group as deleted if it
+ *     is neither in this list nor in {@code machineGroups}
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
  *     of the same archive, each mapped to the folder of that backup
  * @param machinesAsOf present only for a snapshot set: the time at which work on the set started.

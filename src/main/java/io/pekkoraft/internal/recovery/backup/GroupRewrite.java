@@ -162,8 +162,8 @@ public final class GroupRewrite {
    * </ul>
    *
    * The backed-up cluster may have kept writing after the backup, with offsets that are derived
-   * from the clock. To cover those writes too, the caller must take the maximum of the result and
-   * the offset that corresponds to {@code nowMicros}.
+   * from the clock. The result normally need not cover those writes, because the restored cluster
+   * takes its offsets from the clock too (see {@code HybridClock}), so they are higher anyway.
    *
    * <p>Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has
    * been called.

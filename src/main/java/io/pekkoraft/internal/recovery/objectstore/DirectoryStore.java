@@ -143,7 +143,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
         Files.deleteIfExists(path);
       } catch (IOException ignored) {
         // Ignore the failure, because no reader uses the temporary file. If this store holds the
-        // continuous backup, the file is deleted together with the old backup data in its folder.
+        // continuous backup, the file is normally deleted together with the old backup data in its
+        // folder.
       }
     }
   }

@@ -320,7 +320,8 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Returns true if the directory is finished, or if all its files have been written and only have
-   * to be moved into place. The next steps do that without reading the archive or backup.
+   * to be moved into place. In a {@link LocalRestore}, the next steps do that without reading the
+   * archive or backup.
    */
   boolean isPrepared() {
     return directory.isFinished() || directory.isPrepared();

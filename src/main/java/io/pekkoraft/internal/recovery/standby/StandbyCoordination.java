@@ -109,8 +109,8 @@ public record StandbyCoordination(ObjectStore store) {
 
     /**
      * Returns a description of this node's data directory that has the node's name in place of the
-     * directory's random id. The random id is not used before the promotion, because it changes if
-     * the node's disk is replaced.
+     * directory's random id. The random id is not used to assign replicas before the promotion,
+     * because it changes if the node's disk is replaced.
      */
     NewCluster.Directory asDirectory() {
       return new NewCluster.Directory(name, name, zone);

@@ -250,7 +250,8 @@ final class StandbyReplay implements AutoCloseable {
   /**
    * Performs one step in repeating a {@code ctl erase} on this node. That command has made the
    * archived cluster remove deleted records from its database files, and this node must remove them
-   * from its own files too. The node does not finish a promotion until it has done so.
+   * from its own files too. The node does not finish a promotion until it has done so, unless the
+   * promotion accepts a possible loss of data.
    *
    * <p>The node must first apply the deletions, and then rewrite its database files without the
    * deleted records. Only a segment after {@code segment} is known to be newer than the command.

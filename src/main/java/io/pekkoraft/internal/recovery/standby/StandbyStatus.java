@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param abandonment present if the former cluster was reopened for writes after the promotion.
  *     This standby then cannot be promoted again, and the text tells the operator what to do
  * @param isFrozen true if a promotion has started. The nodes then do not advance to newer segments
- *     (uploads of writes) of the archive
+ *     (uploads of writes) of the archive until the promotion has chosen the new cluster's data
  * @param nodes the nodes that have reported, sorted by name
  */
 public record StandbyStatus(

@@ -101,7 +101,7 @@ public final class StoreRequest<R> implements WriterClient.Message {
 
   /**
    * Returns true if the group's writer can return this failure even though it has stored an earlier
-   * attempt of the same request. There are two such cases.
+   * attempt of the same request. This method recognizes two such cases.
    *
    * <p>First, if the sending node has been evicted (forced to leave the cluster), the writer
    * rejects the request without checking whether an earlier attempt was stored.

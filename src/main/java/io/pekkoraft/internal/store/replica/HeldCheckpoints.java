@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 /**
  * Tracks the {@link Checkpoint}s that one replica holds for backups and for copies to other nodes,
  * and creates and deletes their files. A checkpoint consists of the files of the replica's database
- * as of one batch of writes. While a checkpoint exists, the replica also retains the later batches,
- * so that the receiver can catch up.
+ * as of one batch of writes. While a checkpoint exists, the replica normally also retains the later
+ * batches, so that the receiver can catch up.
  *
  * <p>A checkpoint may contain data that has since been deleted, so an erasure (the removal of
  * deleted data from all files of the node) must not overlook any checkpoint. Files are created and

@@ -287,7 +287,7 @@ public final class Replica implements ReplicaStore {
     var created =
         new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
     // Reset the batch number that readers see as stored. A database that is reopened after a
-    // failure lacks the batches that had not been flushed.
+    // failure may lack the batches that had not been flushed.
     waiters.stored(0);
     binding = Optional.of(created);
     node.limits().add(name());

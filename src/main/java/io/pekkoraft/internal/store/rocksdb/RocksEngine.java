@@ -234,8 +234,8 @@ final class RocksEngine implements StorageEngine {
     // For the key space BATCHES, also force a rewrite of the files in RocksDB's last level. This
     // key space holds the most recent batches of writes for readers such as the backup. The last
     // level still contains deleted batches if a read handle needed them during an earlier
-    // compaction. An ordinary compaction would not rewrite its files: the keys are ascending batch
-    // numbers, so newer files never overlap them.
+    // compaction. An ordinary compaction might not rewrite its files: the keys are ascending batch
+    // numbers, so new keys never fall among the deleted ones.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }

@@ -15,12 +15,12 @@ import java.util.Optional;
  * events have been swept.
  *
  * <p>If a projection has yet to process deleted events, their sweep is postponed for a limited
- * time. However, a projection that starts after a removal must not receive any of the entity's
- * events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5 are still
- * retained for a slow projection. A new projection would then compute its result from the last two
- * events alone. {@link FeedScan} therefore hides the events from every projection that first
- * started after the removal. For this comparison, a projection records the offset of the store's
- * latest write when it first starts.
+ * time. However, a projection that starts from scratch after a removal must not receive any of the
+ * entity's events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5
+ * are still retained for a slow projection. A new projection would then compute its result from the
+ * last two events alone. {@link FeedScan} therefore hides the events from a projection that started
+ * from scratch after the removal. For this comparison, such a projection records the offset of the
+ * store's latest write when it first starts.
  *
  * <p>A projection that started before the removal still needs the events. If they are swept before
  * it has processed them, it learns of the loss through {@link RemovalMarks}.

@@ -175,7 +175,8 @@ public final class Keys {
   /**
    * Returns the key that stores the offset of the id's last repair (see {@link RepairFence}). This
    * key outlives a deletion of the entity and a reset of its sequence numbers. It therefore
-   * contains only a checksum of the id, so that the id of a deleted entity does not stay on disk.
+   * contains only a checksum of the id, so that it does not keep the id of a deleted entity on
+   * disk.
    */
   byte[] repairMark() {
     var checksum = new CRC32C();

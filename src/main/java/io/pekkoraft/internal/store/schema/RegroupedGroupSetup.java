@@ -142,9 +142,9 @@ final class RegroupedGroupSetup {
    * does not reuse offsets of the old groups. The old groups belong to the cluster from which the
    * backup was taken. That cluster may have kept writing until {@code nowMicros}.
    *
-   * <p>The result covers the offsets in the backup. Offsets are normally derived from the time of
-   * their write, so the caller covers the later writes by taking the higher of the result and the
-   * offset that corresponds to {@code nowMicros}.
+   * <p>The result covers the offsets in the backup. It normally need not cover the later writes:
+   * offsets are derived from the time of their write, so the restored cluster's offsets are higher
+   * anyway.
    *
    * <p>After a clock fault, however, a group's offsets may stay ahead of the actual time. If the
    * backup shows such a lead, the result also covers the offsets that the group would reach by

@@ -116,12 +116,12 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
    * Returns a bound for the offsets of the old groups, for the new group that {@code handle} reads.
    * A restored cluster must start above the old groups' offsets, so that it does not reuse them.
    *
-   * <p>The result covers the offsets in the backup. However, the cluster from which the backup was
-   * taken may have kept writing until {@code nowMicros}. Offsets are normally derived from the
-   * clock, so the caller must cover those later writes by taking the maximum of the result and the
-   * offset that corresponds to {@code nowMicros}. If the backup shows that a group's offsets were
-   * ahead of the actual time after a clock fault, the result also covers the offsets that this
-   * group can have reached by {@code nowMicros}.
+   * <p>The result covers the offsets in the backup. The cluster from which the backup was taken may
+   * have kept writing until {@code nowMicros}. The result normally need not cover those later
+   * writes: offsets are derived from the clock, so the restored cluster's offsets are higher
+   * anyway. However, if the backup shows that a group's offsets were ahead of the actual time after
+   * a clock fault, the result also covers the offsets that this group can have reached by {@code
+   * nowMicros}.
    *
    * <p>The value is computed from the keys that were set aside, so it is available before {@link
    * #finish} has been called.

@@ -74,9 +74,9 @@ final class Undeletion {
                         shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
     var events =
         history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
-    // The durable state, the snapshot and the events are saved in turn. Each save also overwrites
-    // the id's head record (its sequence numbers and revision), so it must start from the head
-    // record that the previous save produces.
+    // The durable state, the snapshot and the events are saved in turn. Each save may also
+    // overwrite the id's head record (its sequence numbers and revision), so it must start from the
+    // head record that the previous save produces.
     var parts = new ArrayList<RequestDecision<Done>>();
     state.ifPresent(it -> parts.add(DurableStateRules.save(new SaveState(id, it), begun, handle)));
     snapshot.ifPresent(

@@ -78,9 +78,9 @@ final class BatchPipeline<W> {
     final List<W> writes = new ArrayList<>();
 
     /**
-     * Each step of a write, except the last step, has a batch reserved for it alone. This field
-     * supplies the step of such a batch, and is null for any other batch. The step is encoded and
-     * added only when the batch is proposed.
+     * {@link BatchPipeline#add} reserves a whole batch for each step of a write, except the last
+     * step. This field supplies the step of such a batch, and is null for any other batch. The step
+     * is encoded and added only when the batch is proposed.
      */
     @Nullable Supplier<Mutations> reservedFor;
 

@@ -46,7 +46,8 @@ public final class EventWriter {
   /**
    * Pauses writing. The writes that have already been assigned their offsets (positions in the
    * order of all writes) are still committed, and all other writes wait until the pause is over.
-   * Reads continue, except those that are queued behind a waiting write of the same persistence id.
+   * Reads normally continue. A read waits too if, for example, it is queued behind a waiting write
+   * of the same persistence id.
    *
    * @param limit the time after which the writer resumes by itself
    * @param onDrained runs as soon as no proposed batch of writes is waiting for its commit, unless

@@ -68,7 +68,8 @@ public interface LocalReplica {
 
   /**
    * Returns true if the peer's actor is running and accepts requests. The writer needs this check
-   * because a leader that stops does not report a role change.
+   * because it learns only later, from an asynchronous message, that a stopped peer is no longer
+   * the leader.
    */
   boolean isRunning();
 

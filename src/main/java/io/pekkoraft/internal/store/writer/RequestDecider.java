@@ -23,11 +23,12 @@ import java.util.function.Consumer;
  * evaluate it with the {@link RequestRules}, which yields a result, a rejection, or changes to
  * write.
  *
- * <p>Most appends need only the {@link EntityHead} (head record) of their persistence id, which
- * holds its sequence numbers. If that record is cached, such an append is decided immediately. A
- * {@link WriterRead} is also decided immediately, because it asks only for state that the writer
- * keeps in memory. For the remaining requests, another thread makes the decision on the stored data
- * (see {@link StoreReads}), and the decision returns to the actor as a message.
+ * <p>Some requests, including most appends, need only the {@link EntityHead} (head record) of their
+ * persistence id, which holds its sequence numbers. If that record is cached, such a request is
+ * decided immediately. A {@link WriterRead} is also decided immediately, because it asks only for
+ * state that the writer keeps in memory. For the remaining requests, another thread makes the
+ * decision on the stored data (see {@link StoreReads}), and the decision returns to the actor as a
+ * message.
  */
 final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;

@@ -255,9 +255,9 @@ final class WriterSession {
    *
    * <p>A poll is not held if the node that sent it has been evicted, because {@link PendingWatches}
    * answers a held poll without checking the sender. Nor is it held if the local peer has stopped.
-   * {@code PendingWatches} does not check the leadership either, and a stopped peer does not report
-   * that it is no longer the leader. In both cases, the poll is executed like an ordinary request,
-   * and fails.
+   * {@code PendingWatches} does not check the leadership either, and the message that a stopped
+   * peer is no longer the leader may not have arrived yet. In both cases, the poll is executed like
+   * an ordinary request, and fails.
    */
   private boolean mayWaitForWrites(WriterRequest job) {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
@@ -467,7 +467,7 @@ final class WriterSession {
       watches.drain(this::retry);
       waits.drain(this::retry);
       held.forEach(this::retry);
-      // Check that only proposed writes remain. Any other job would never be answered. It would
+      // Check that only proposed writes remain. Any other job would never be answered. It could
       // also block all later jobs of its persistence id, because the queue runs the jobs of an id
       // one at a time.
       var remaining = jobs.countHeldBy(this);

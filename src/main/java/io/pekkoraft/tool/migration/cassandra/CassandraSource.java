@@ -80,9 +80,9 @@ public final class CassandraSource implements RowSource {
   }
 
   /**
-   * Reads all tables in this order: first {@code tag_views} (the copies of tagged events), then the
-   * journal, then the metadata table (which records how far each entity's events are deleted), and
-   * finally the snapshots.
+   * Reads the plugin's tables in this order: first {@code tag_views} (the copies of tagged events),
+   * then the journal, then the metadata table (which records how far each entity's events are
+   * deleted), and finally the snapshots.
    *
    * <p>A running application writes an event to the journal before it copies the event to {@code
    * tag_views}. It saves a snapshot before it records a deletion, and records the deletion before

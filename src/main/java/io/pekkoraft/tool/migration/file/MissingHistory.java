@@ -38,8 +38,8 @@ import org.apache.pekko.Done;
  *   <li>A <em>refused offset</em> is an offset from which the old store has refused to resume a
  *       query, for example because a restore from a backup has discarded its write. The new store
  *       refuses it too.
- *   <li>A <em>gap</em> is a range of offsets that no write has used, so no query may resume within
- *       it.
+ *   <li>A <em>gap</em> is a range of offsets whose writes, if there were any, have been discarded,
+ *       so no query may resume within it.
  * </ul>
  *
  * The export file lists all three kinds. This class adds the deletion marks that the file cannot

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With its usual collations, MySQL treats names such as {@code bob} and {@code Bob} as equal,
  * whereas the event store compares names exactly. If a name is stored in several spellings, the
- * operator therefore chooses one spelling, and the import uses it for all rows with that name (see
- * {@link NameSpellings}).
+ * operator therefore chooses one spelling, and the import uses it for the events and snapshots with
+ * that name (see {@link NameSpellings}).
  *
  * @param tagSeparator the separator between the tags of an event in the legacy schema, or the empty
  *     string if the operator has not specified it

@@ -25,7 +25,7 @@ record OffsetRenumbering(long base, long[] replaced) {
   /**
    * The exclusive upper limit for offsets that are assumed to come from a database sequence, and
    * are therefore kept. A sequence does not reach this value in practice. The offsets that the
-   * event store or an import from Cassandra derives from a time are far above it.
+   * event store or an import from Cassandra derives from a time are at least this high.
    */
   private static final long MAX_COUNTED = 1L << 44;
 

@@ -102,8 +102,8 @@ public final class ClusterJoiner {
 
   /**
    * Returns true if the placement table lists this node as a cluster member, or lists its data
-   * directory. Until then, this node must not send requests to the Raft groups, because an entity
-   * could run in two clusters.
+   * directory and does not mark that directory as lost. Until then, this node must not send
+   * requests to the Raft groups, because an entity could run in two clusters.
    *
    * <p>With the library's downing provider, each member holds a lease that it must renew with the
    * placement group, and stops when that lease expires. If all members become unreachable, the
@@ -125,10 +125,10 @@ public final class ClusterJoiner {
    * Joins or forms a cluster through the seed nodes while this node has no placement table. This
    * method is used only with the library's downing provider.
    *
-   * <p>With that provider, every cluster except the very first is formed only after the placement
-   * group has committed that decision (see {@link ClusterFounder}). A missing table does not prove
-   * that this is the first start, because the node may have lost its disk, or may have no data
-   * directory. The first seed node therefore forms a cluster only after all seed nodes have
+   * <p>With that provider, a cluster other than the very first is normally formed only after the
+   * placement group has committed that decision (see {@link ClusterFounder}). A missing table does
+   * not prove that this is the first start, because the node may have lost its disk, or may have no
+   * data directory. The first seed node therefore forms a cluster only after all seed nodes have
    * reported that they have no table.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {

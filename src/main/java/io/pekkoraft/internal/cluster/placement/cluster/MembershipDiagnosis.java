@@ -8,8 +8,8 @@ import java.util.Optional;
 
 /**
  * Explains problems with this node's membership in the Pekko Cluster, for example that the node has
- * not joined, or that a second cluster exists. The messages are used in the log, the health checks
- * and the status.
+ * not joined, or that a second cluster exists. The messages are used in the log and in the health
+ * checks.
  *
  * @param directory the latest reports in which this node and the reachable nodes describe
  *     themselves

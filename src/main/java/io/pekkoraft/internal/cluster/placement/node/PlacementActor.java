@@ -514,7 +514,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Allows this node to send requests to the groups once two conditions hold:
+   * Allows this node to send requests to the event store (the replicated journal) once two
+   * conditions hold:
    *
    * <ul>
    *   <li>If the table was loaded from disk, it may belong to another cluster. The {@linkplain
@@ -533,7 +534,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * time-limited permission to run that it must renew with the placement group, and stops when that
    * lease expires. The leader waits for the leases to expire, but only for the nodes that the table
    * records. A node that is not recorded could still be running beside the new Pekko Cluster, so it
-   * must not use the groups.
+   * must not use the event store.
    *
    * <p>If the application uses the downing provider of another library, the placement group does
    * not form Pekko Clusters, and the second condition does not apply (see {@link
@@ -736,7 +737,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .filter(name -> !next.isMachineGroup(name))
         .forEach(known.machines()::onGroupDeleted);
     table = Optional.of(next);
-    // Drop deleted groups here, because a leader that is stopped does not report a role change.
+    // Drop deleted groups now, because ledGroups must contain only groups that are in the table.
+    // The leader of a deleted group may report its role change only later, when it stops.
     ledGroups.retainAll(next.groups().keySet());
     return true;
   }

@@ -19,9 +19,9 @@ import org.apache.pekko.actor.Address;
 public record PlacementSettings(String nodeName, String zone, int capacity, Duration lostAfter) {
   /**
    * The maximum number of replicas that move to or from one node at the same time. The limit does
-   * not apply to moves away from a node that has been unreachable for {@code lostAfter}. The limit
-   * is low because a node copies the data of only one incoming replica at a time, at the configured
-   * {@code copy-rate}, while the other copies wait.
+   * not apply to a node that has been unreachable for {@code lostAfter}, but still applies to the
+   * nodes that receive its replicas. The limit is low because a node copies the data of only one
+   * incoming replica at a time, at the configured {@code copy-rate}, while the other copies wait.
    */
   public static final int MOVES_PER_NODE = 2;
 

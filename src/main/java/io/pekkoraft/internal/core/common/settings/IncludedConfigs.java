@@ -9,8 +9,8 @@ import com.typesafe.config.Config;
  * <p>An included file cannot safely append to Pekko's lists of extensions with {@code +=}. The
  * application's configuration may be resolved before Pekko's defaults are added. There is then no
  * list to append to, so the file's list would replace Pekko's list instead of extending it. The
- * library's extensions are therefore always listed in {@code reference.conf}, and they use this
- * class to find out whether they are needed.
+ * library's extensions are therefore always listed in {@code reference.conf}, and an extension that
+ * depends on an included file uses this class to find out whether it is needed.
  */
 public final class IncludedConfigs {
   /**

@@ -150,8 +150,8 @@ public final class OtherGroupDetector {
   /**
    * Returns whether the founding members of this peer's group differ from the founding members that
    * are configured now. Returns false in two cases in which a difference is expected: if this peer
-   * was added to its group later, and if the group replaces a former group, for example because an
-   * operator created it from one surviving peer with {@code recover --new-group}.
+   * was added to its group later, and if the group was created from one surviving peer of a former
+   * group, for example by an operator with {@code recover --new-group}.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();

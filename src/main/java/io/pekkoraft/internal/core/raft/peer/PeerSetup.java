@@ -71,10 +71,10 @@ public record PeerSetup(
    *     each call
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
-   * @param whyClosed supplies the reason why the node is closed for writes, or empty if it is open.
-   *     A node is closed so that another cluster can take over, for example in a planned failover.
-   *     On a closed node, a leader appends no commands, and does not fire the timers that the state
-   *     machine has started. Heartbeats and elections continue
+   * @param whyClosed supplies the reason why the peer's group is closed for writes on this node, or
+   *     empty if it is open. A group is closed so that another cluster can take over, for example
+   *     in a planned failover. While the group is closed, a leader appends no commands, and does
+   *     not fire the timers that the state machine has started. Heartbeats and elections continue
    * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(

@@ -431,9 +431,8 @@ public final class PeerSnapshots {
   /** Whether this peer holds at least {@code limit} bytes of the memory budget. */
   public boolean hasReached(long limit) {
     if (context.memory().usedBytes() >= limit) {
-      // Recompute the usage, because it may be too high. It includes the entries that are waiting
-      // to be written to the journal, and those writes may have completed since it was last
-      // computed.
+      // Recompute the usage before reporting that the limit is reached, because the recorded usage
+      // may be out of date.
       state.updateMemoryAccount();
     }
     return context.memory().usedBytes() >= limit;

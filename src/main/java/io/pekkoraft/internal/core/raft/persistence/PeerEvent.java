@@ -13,10 +13,10 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * An event in the journal of a peer: one change to the peer's term, vote, log, snapshot or identity
- * (its incarnation and the group to which it belongs; see {@link PeerCreated}). {@link
- * PeerPersistence} writes these events, and {@link RecoveredState} rebuilds the peer's state from
- * them after a restart.
+ * An event in the journal of a peer: one change to the peer's persistent state, such as its term,
+ * vote, log, snapshot or identity (its incarnation and the group to which it belongs; see {@link
+ * PeerCreated}). {@link PeerPersistence} writes these events, and {@link RecoveredState} rebuilds
+ * the peer's state from them after a restart.
  *
  * <p>Every event that was ever written must remain readable, so do not add a field to an existing
  * event. Add a new event instead.

@@ -85,7 +85,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    * @param deletesOthers whether to delete all other snapshots after a successful load. False if
    *     the journal may have lost its most recent events, because those events may have referred to
    *     a newer snapshot. The newer snapshot is kept for the operator's command {@code recover
-   *     --new-group}, which lets a group continue from one surviving peer
+   *     --salvage-to}, which lets a group continue from the usable data of one surviving peer
    */
   public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 

@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * The peer cannot vote for any of them (§5.4.1), so the group might otherwise be unable to elect a
  * leader. The interim leader replicates its log, and then transfers leadership (thesis §3.10). If
  * no peer has taken over within an election timeout, the interim leader steps down. It appends no
- * entries, commits nothing and serves no clients.
+ * entries, commits nothing and rejects the client requests that need a leader.
  */
 final class InterimLeader extends Role {
   private final Replicator replicator;

@@ -138,7 +138,7 @@ public final class WalExtension implements Extension {
    * Creates the executor that writes and syncs the log while the disk is slow. While the disk is
    * fast, the journal plugin's dispatcher does that work (see {@link WalExecutors}). This executor
    * has a single thread that exits when it is idle. A shared pool for blocking I/O is not used,
-   * because the writes might have to wait there for the reading and writing of Raft snapshots.
+   * because the writes might have to wait there for other tasks, such as long replays.
    */
   private static Executor writerThread(ExtendedActorSystem system) {
     return new ThreadPoolExecutor(

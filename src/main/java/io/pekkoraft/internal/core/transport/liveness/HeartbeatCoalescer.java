@@ -141,7 +141,7 @@ public final class HeartbeatCoalescer {
   /**
    * Tracks the coalesced heartbeats that this node has received and that the followers on this node
    * have not answered yet. {@code RaftNode} uses this class to recognize the replies that may be
-   * delayed and coalesced as well. Such a reply is not urgent, because it only shows the leader
+   * delayed and coalesced as well. Such a reply is not urgent, because it mainly shows the leader
    * that the follower is alive. Thread-safe.
    */
   public static final class UnansweredHeartbeats {

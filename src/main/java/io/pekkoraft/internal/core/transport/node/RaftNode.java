@@ -491,7 +491,7 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>Requests to the same node normally arrive in the order in which they were sent. The
+   * <p>Requests to the same node normally arrive in the order in which they were sent. One
    * exception is a request that has already failed, for example because the node seemed
    * unreachable, but is still in transit. Such a request may arrive after later requests.
    *

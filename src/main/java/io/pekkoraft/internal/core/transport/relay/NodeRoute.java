@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Requests must keep their order when the route changes. In the draining state, new requests are
  * therefore queued until a ping (the <em>barrier ping</em>) has followed the earlier requests
  * through the relay and has been answered. The other changes of path happen only when the node is
- * unreachable, and the requests in flight to an unreachable node have already failed.
+ * unreachable, and the requests that were in flight when it became unreachable have already failed.
  *
  * <p>In the diagram, "unreachable" means that the node has been unreachable for {@link
  * #PINGS_TO_DECIDE} ping intervals in a row. The route is then called <em>broken</em>. This class

@@ -39,10 +39,10 @@ final class CurrentStates {
   private final Set<String> delivered = ConcurrentHashMap.newKeySet();
 
   /**
-   * The offset of the last entry that the query delivered in offset order, or the query's start
-   * offset before the first entry. The missed states are delivered with this offset instead of
-   * their own, because they are not delivered in offset order. A consumer that stores the offset of
-   * a missed state and later resumes from it therefore skips nothing.
+   * The offset of the last entry that the query delivered in offset order. Before the first entry,
+   * it is the offset from which the query resumes, or 0. The missed states are delivered with this
+   * offset instead of their own, because they are not delivered in offset order. A consumer that
+   * stores the offset of a missed state and later resumes from it therefore skips nothing.
    */
   private volatile long position;
 

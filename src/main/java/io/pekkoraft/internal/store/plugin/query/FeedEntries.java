@@ -37,8 +37,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * @param isListed true if the readers are shown in the node's status. See {@link
  *     NodeReaders#open(FeedQuery, boolean)}
  * @param hasHeld true if the streams include deleted events that the store retains because a
- *     projection has not processed them yet. A stream that a projection runs includes these events
- *     in any case
+ *     projection has not processed them yet. A stream that a projection runs normally includes
+ *     these events even if this is false
  */
 record FeedEntries(
     NodeReaders readers,

@@ -104,9 +104,9 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * entity is written concurrently, the deletion is retried a limited number of times.
    *
    * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. In that
-   *     case, a projection that starts after the deletion reports in its status that it has missed
-   *     events. If false, the durable state is deleted too, and such a projection ignores the
-   *     entity without a report
+   *     case, a projection that starts after the deletion normally reports in its status that it
+   *     has missed events. If false, the durable state is deleted too, and such a projection
+   *     normally ignores the entity without a report
    */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -139,7 +139,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    *     number instead
    * @param keepsState true to keep the durable state, and to delete only events and snapshots
    * @param isRemoval true if projections that start later must ignore the entity. If false, they
-   *     report the deleted events as missed
+   *     report the deleted events as missed if the store no longer retains these events
    */
   public CompletionStage<Boolean> tryToDelete(
       EntityInventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {

@@ -32,8 +32,9 @@ public final class LeaderWatch implements PeerFeature {
   /**
    * The leader that this follower is watching.
    *
-   * @param uid a number that changes when the leader or its node is restarted. A different uid
-   *     therefore means that the watched leader has stopped
+   * @param uid a number that identifies the leader's actor if the leader is in this actor system,
+   *     and otherwise the leader's node. The number changes with each restart, so a different uid
+   *     means that the watched leader has stopped
    */
   private record Watched(PeerId leader, long uid) {}
 

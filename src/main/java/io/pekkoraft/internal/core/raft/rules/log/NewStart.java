@@ -13,8 +13,8 @@ import java.util.Optional;
  * start above every term and index that the earlier group has used. Otherwise, for example, the
  * holder of a lock from before a restore could have a higher token than the current holder.
  *
- * <p>This class chooses one number, which is both the first term and the first index. A group
- * starts at that number in the following cases:
+ * <p>This class chooses one number, which is both the first term and the first index. A group that
+ * runs an application's state machine starts at that number in the following cases:
  *
  * <ul>
  *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.

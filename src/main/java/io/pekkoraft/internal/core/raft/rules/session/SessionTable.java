@@ -170,8 +170,8 @@ public final class SessionTable {
           applyingSession);
     }
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
-      // Even without its reply contents, this session alone exceeds the limit. Remove it now:
-      // expireExcess() would first expire all other sessions, and then this one as well.
+      // This session alone still exceeds the limit. Remove it now: expireExcess() would first
+      // expire all other sessions, and then this one as well.
       remove(applyingSession);
     }
     applyingNumber = null;
