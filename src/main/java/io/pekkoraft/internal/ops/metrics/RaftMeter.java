@@ -153,8 +153,11 @@ public enum RaftMeter {
   APPLIED_INDEX("applied.index", "Highest index that a peer has applied."),
   LOG_ENTRIES("log.entries", "Log entries that a peer holds in memory."),
   TIMERS("timers", "Pending timers of a peer's state machine."),
-  MACHINE_VERSION("machine.version", "Version of the state machine that is in effect at a peer."),
-  SUPPORTED_MACHINE_VERSION("machine.supported.version", "Version of a peer's own state machine."),
+  MACHINE_VERSION(
+      "machine.version", "Version of the state machine under which a peer applies commands."),
+  SUPPORTED_MACHINE_VERSION(
+      "machine.supported.version",
+      "Newest version that the state machine deployed on a peer implements."),
   FOLLOWER_LAG("follower.lag", "Entries that a follower has not acknowledged to the leader."),
   DAMAGED("damaged", "Peers on this node that have lost data and wait for their repair."),
   MEMORY(

@@ -31,8 +31,8 @@ public final class JdbcTables {
   private static final int FETCH_IDS = 1000;
   private static final String LOGICALLY_DELETED =
       "These ids have events that are only marked as deleted. The queries of Akka's plugin before"
-          + " 5.1 still return those, but the copy lacks them. Let such projections catch up, and"
-          + " pass --drop-deleted.";
+          + " 5.1 still return those, but the copy lacks them. Let the projections that use"
+          + " those queries catch up, and pass --drop-deleted.";
 
   private final JdbcDatabase database;
   private final Map<String, String> names;
@@ -280,7 +280,7 @@ public final class JdbcTables {
     var text =
         """
         Projections continue from their stored offsets.
-        If the old application starts again later, it lacks the new events, and its projections skip its own.
+        Do not start the old application again: it would lack the events written after the migration, and projections would skip the events that it writes.
         To let it fail instead, run: ALTER TABLE %s RENAME TO %s_migrated;
         Note for a fallback (docs/journal/migration-rollback.md): events end at offset %s, durable states at %s.\
         """;
