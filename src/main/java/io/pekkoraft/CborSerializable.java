@@ -1,9 +1,10 @@
 package io.pekkoraft;
 
 /**
- * Marks commands, queries, events, published values, view rows and states that Jackson serializes
- * as CBOR. Implementing this interface is the simplest way to make a record serializable. To use
- * another serializer for a type, bind that serializer in {@code pekko.actor.serialization-bindings}
+ * Marks commands, queries, events, values that a state machine publishes to its subscribers, rows
+ * of views (read models in the event store) and states that Jackson serializes as CBOR.
+ * Implementing this interface is the simplest way to make a record serializable. To use another
+ * serializer for a type, bind that serializer in {@code pekko.actor.serialization-bindings}
  * instead.
  *
  * <p>Only the outermost class needs to implement this interface. Its fields may hold records,

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of a command, as returned by a {@link CommandHandler}: the result for the caller, and
- * the changes that the command makes. An effect can replace the state, start and cancel timers, and
- * publish values to subscribers. The changes are applied atomically. This class is immutable.
+ * the changes that the command makes. An effect can replace the state, start and cancel {@linkplain
+ * Builder#thenStartTimer timers}, and {@linkplain Builder#thenPublish publish} values to
+ * subscribers. The changes are applied atomically. This class is immutable.
  *
  * <pre>{@code
  * Effect().persist(seats.reserve(seat))

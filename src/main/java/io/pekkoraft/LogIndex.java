@@ -8,7 +8,7 @@ package io.pekkoraft;
  *     a higher index; see {@link StateMachine#issuesFencingTokens()}
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
-  /** The index before the first entry, and the last index of an empty log. */
+  /** The index before the first entry, and the last index of a log that has never had an entry. */
   public static final LogIndex ZERO = new LogIndex(0);
 
   public LogIndex {

@@ -76,8 +76,8 @@ public abstract sealed class RaftException extends RuntimeException {
   }
 
   /**
-   * Indicates that an operation on the group itself, such as a membership change, was rejected. The
-   * operation had no effect.
+   * Indicates that an operation on the group itself, such as a membership change, was rejected or
+   * has failed. The operation had no effect, unless the reason is {@link Reason#FAILED}.
    */
   public static final class ChangeRefused extends RaftException {
     private static final long serialVersionUID = 1L;
@@ -94,7 +94,10 @@ public abstract sealed class RaftException extends RuntimeException {
       IN_PROGRESS,
       /** The operation took too long and was aborted. */
       TIMED_OUT,
-      /** The operation was attempted and failed, as the message describes. */
+      /**
+       * The operation was attempted and failed, as the message describes. It may have been carried
+       * out in part, as when the deletion of a group does not finish.
+       */
       FAILED,
       /**
        * A peer does not respond or cannot serve the request yet, for example because it has only

@@ -102,9 +102,15 @@ public record Problem(
     GROUP_NOT_JOINED(Severity.ERROR, Check.READY),
     /** The peer belongs to a different group that has the same name. */
     WRONG_GROUP(Severity.ERROR, Check.READY),
-    /** The peer has lost its disk, or was started with another data directory. */
+    /**
+     * The peer has lost its disk, or was started with another data directory ({@code
+     * pekko-raft.data-dir}), so its {@link Incarnation} differs from the one that the group has
+     * recorded.
+     */
     INCARNATION_MISMATCH(Severity.ERROR, Check.READY),
-    /** The peer has lost data, and its group has not repaired it yet. */
+    /**
+     * The peer has lost data, and its leader has not repaired it yet by sending that data again.
+     */
     DATA_LOST(Severity.ERROR, Check.READY),
     /** The peer was removed from the group, or has not been added yet. */
     NOT_A_MEMBER(Severity.ERROR, Check.READY),

@@ -103,8 +103,9 @@ public interface RaftStatus {
   boolean diskStalled();
 
   /**
-   * A description of the data that the peer has lost and of what the repair requires. The result is
-   * empty if the peer has lost nothing or has been repaired.
+   * A description of the data that the peer has lost and of what the repair requires, in which the
+   * leader sends that data again. The result is empty if the peer has lost nothing or has been
+   * repaired.
    */
   Optional<String> dataLoss();
 
@@ -140,8 +141,8 @@ public interface RaftStatus {
   long snapshotBytes();
 
   /**
-   * The number of timers that the state machine has started and that have neither fired nor been
-   * canceled.
+   * The number of timers (commands to be applied at a later time) that the state machine has
+   * started and that have neither fired nor been canceled.
    */
   int pendingTimers();
 

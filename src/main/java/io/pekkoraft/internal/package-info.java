@@ -9,8 +9,9 @@
  *   <li>{@code store} is the replicated event store, with its plugins for Pekko Persistence.
  *   <li>{@code projection} implements projections and views (read models in the event store).
  *   <li>{@code recovery} implements backups, the archive (the continuous backup) and the standby
- *       cluster.
- *   <li>{@code ops} implements the status, metrics, the erasure of deleted data, and repairs.
+ *       cluster (a copy that is kept up to date from the archive).
+ *   <li>{@code ops} implements the status, metrics, the erasure of deleted data from the disks, and
+ *       repairs of damaged data.
  *   <li>{@code node} assembles a node from all of these layers, and serves its admin routes.
  * </ol>
  */

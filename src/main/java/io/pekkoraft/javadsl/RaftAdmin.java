@@ -344,9 +344,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Stops a peer that {@link RaftGroup#spawn} or {@link #spawnPeer} has spawned. If the peer is the
-   * leader, it first tries to transfer leadership, so that clients do not have to wait for an
-   * election timeout. The transfer may take up to 2 s.
+   * Stops a peer that {@link RaftGroup#spawn}, {@link RaftGroup#join} or {@link #spawnPeer} has
+   * spawned. If the peer is the leader, it first tries to transfer leadership, so that clients do
+   * not have to wait for an election timeout. The transfer may take up to 2 s.
    *
    * @return a future that completes when the peer has stopped, and fails if stopping takes longer
    *     than {@code client.timeout}

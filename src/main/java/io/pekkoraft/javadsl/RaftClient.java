@@ -228,7 +228,7 @@ public final class RaftClient {
       // Use whenOpen as propose does, so that the close request does not overtake commands that are
       // queued there. whenOpen queues this actor system's commands while a new subscription (see
       // RaftGroup.subscribe) is reading its start index, so that the subscriber does not miss the
-      // values that they publish.
+      // values that the state machine publishes to subscribers while it applies them.
       subscriptions
           .whenOpen(
               group,

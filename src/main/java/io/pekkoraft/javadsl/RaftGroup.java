@@ -181,8 +181,8 @@ public final class RaftGroup {
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founding members or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or a test shows that the machine's empty
-   *     state cannot be written to a snapshot and read back
+   *     directory (where this node stores its data) belongs to another peer of the group, or a test
+   *     shows that the machine's empty state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal, in which the peer stores its Raft state,
@@ -497,8 +497,8 @@ public final class RaftGroup {
   /**
    * Runs a linearizable query like {@link #read(Query)}, and also returns the log index of the
    * state that the query saw. If you {@linkplain #subscribe(Class, LogIndex) subscribe} after that
-   * index, you receive the published values of exactly those commands that the result does not
-   * reflect.
+   * index, you receive the values that the state machine publishes to its subscribers for exactly
+   * those commands that the result does not reflect.
    */
   public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
     requireNonNull(query, "query must not be null");
@@ -609,7 +609,8 @@ public final class RaftGroup {
    * Returns the time of this node's monotonic clock, in nanoseconds from an arbitrary origin. The
    * value is that of {@link System#nanoTime}, except in a test with Pekko's {@code ManualTime} or
    * with the test kit's {@code Simulation}. Use it to measure a delay on this node that the group's
-   * state machine also measures with a timer, such as the time until a lock expires.
+   * state machine also measures with a replicated timer (a command that the state machine schedules
+   * for later), such as the time until a lock expires.
    */
   public long nanoTime() {
     return PeerRegistry.get(admin.groupPeers().system()).nanoTime();

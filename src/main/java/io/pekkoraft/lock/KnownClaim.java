@@ -4,15 +4,15 @@ import io.pekkoraft.lock.LockProtocol.Report;
 import io.pekkoraft.lock.LockProtocol.Status;
 
 /**
- * The client's view of one claim (one caller's request for a lock). The {@link Claimant} uses it to
- * decide when to renew the claim, and until when it may rely on the lock. That <em>validity
- * period</em> starts at {@code renewedAt}, and is somewhat shorter than the time to live (see
- * {@link TimeToLive}).
+ * What the client knows about one claim (one caller's request for a lock). The {@link Claimant}
+ * uses it to decide when to renew the claim, and until when it may rely on the lock. That
+ * <em>validity period</em> starts at {@code renewedAt}, and is somewhat shorter than the time to
+ * live (see {@link TimeToLive}).
  *
  * <p>The Raft group reports the claim's status in its replies to the claim's commands, and in a
- * notification when it grants the lock to a waiting claim. Replies and notifications can overtake
- * each other, so their log indexes decide which report is the latest. Times are in nanoseconds of
- * the client's monotonic clock. This record is immutable.
+ * notification (a message to its subscribers) when it grants the lock to a waiting claim. Replies
+ * and notifications can overtake each other, so their log indexes decide which report is the
+ * latest. Times are in nanoseconds of the client's monotonic clock. This record is immutable.
  *
  * @param latest the report with the highest log index
  * @param renewedAt the time at which the last confirmed renewal was sent, or at which the claim was

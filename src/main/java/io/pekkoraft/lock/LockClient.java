@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The actor that implements {@link Locks}. It spawns a {@link Claimant} for each <em>claim</em>
- * (one caller's request for a lock), and forwards to the claimants the notifications with which the
- * Raft group announces grants.
+ * (one caller's request for a lock), and forwards to the claimants the notifications (messages to
+ * subscribers) with which the Raft group announces grants.
  *
  * <p>All waiting claims share one subscription to these notifications. When the group replies that
  * a claim has to wait, the claimant sends this actor a {@code Waits} message with the log index of

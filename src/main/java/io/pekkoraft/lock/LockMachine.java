@@ -20,13 +20,15 @@ import org.apache.pekko.Done;
 /**
  * The replicated state machine that stores the locks of {@link Locks}. Each lock is a queue of
  * <em>claims</em>, where a claim is one caller's request for the lock, and the lock is granted to
- * the first claim in the queue. Each claim has a timer that removes it, and each renewal restarts
- * that timer. A holder or a waiter that has crashed is therefore removed after its time to live.
+ * the first claim in the queue. Each claim has a replicated timer (a command that the state machine
+ * schedules for later) that removes it, and each renewal restarts that timer. A holder or a waiter
+ * that has crashed is therefore removed after its time to live.
  *
  * <p>The command that removes the holder's claim also grants the lock to the next claim, and
- * publishes a notification of the grant. The log index of that command is the fencing token. The
- * grant does not restart the new holder's timer. The client could not use the additional time: it
- * cannot know when the grant took place, so it measures the time to live from its own last request.
+ * publishes a notification of the grant to the clients that have subscribed to the group. The log
+ * index of that command is the fencing token. The grant does not restart the new holder's timer.
+ * The client could not use the additional time: it cannot know when the grant took place, so it
+ * measures the time to live from its own last request.
  *
  * <p>After a restore from a backup, the state may be missing locks that were granted between the
  * backup and the restore, and whose holders are still working. The first command after a restore

@@ -39,7 +39,7 @@ final class LockProtocol {
 
   /**
    * Removes a claim that was not renewed within its time to live. Only the claim's timer sends this
-   * command.
+   * command. The state machine starts that timer, and the Raft group replicates it.
    */
   record Expire(String lock, String claim) implements Command<Done>, CborSerializable {}
 
@@ -60,8 +60,8 @@ final class LockProtocol {
 
   /**
    * The status of a claim after the command at log index {@code index}. A report is the reply to
-   * the claim's {@link Acquire} and {@link Renew} commands. It is also published as a notification
-   * when another command grants the lock to the claim.
+   * the claim's {@link Acquire} and {@link Renew} commands. It is also published to the group's
+   * subscribers, as a notification, when another command grants the lock to the claim.
    *
    * @param token the fencing token if the status is {@link Status#HOLDS}, and otherwise 0
    */

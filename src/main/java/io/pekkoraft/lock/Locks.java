@@ -155,9 +155,9 @@ public final class Locks {
 
   /**
    * Registers the client's tasks with Pekko's coordinated shutdown. The client closes in the first
-   * phase after shards and singletons have stopped, because they may hold locks or leases until
-   * then. The Raft peers on a cluster node keep serving until the following phase, so locks can
-   * still be released.
+   * phase after shards and singletons have stopped, because they may hold locks or Pekko leases
+   * ({@link RaftLease}) until then. The Raft peers on a cluster node keep serving until the
+   * following phase, so locks can still be released.
    */
   private static void joinShutdown(
       ActorSystem<?> system,
@@ -262,8 +262,8 @@ public final class Locks {
    *
    * @return a future with the lock. It fails with a {@link LockException} if the lock's queue is
    *     full or the client is closed, and with a {@link RaftException} if the group rejects the
-   *     request, for example because the group has too many timers (each holder and each waiter
-   *     uses one timer)
+   *     request, for example because the group has too many timers (the state machine starts one
+   *     replicated timer for each holder and each waiter, to remove it after its time to live)
    */
   public CompletableFuture<HeldLock> acquire(String name) {
     return claim(name, true, Optional.empty(), Optional::orElseThrow);
@@ -289,7 +289,8 @@ public final class Locks {
   }
 
   /**
-   * Acquires a lock if it has neither a holder nor a waiter, without joining its queue.
+   * Acquires a lock if it is free, without joining its queue. A lock is not free while it has a
+   * holder or a waiter, or for a while after the Raft group was restored from a backup.
    *
    * @return a future with the lock, or with an empty value if the lock is not free. It fails with a
    *     {@link RaftException} if the Raft group does not answer within {@code

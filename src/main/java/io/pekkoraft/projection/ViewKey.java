@@ -9,10 +9,10 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The key of a row in a view table that declares its key types with {@link ViewTable#withKey}. A
- * key consists of one or more parts, like a primary key with several columns. Keys are sorted by
- * their first part, then by the second, and so on, so you do not need to pad the parts or join them
- * with a separator.
+ * The key of a row in a table of a {@link View} (a read model), if the table declares its key types
+ * with {@link ViewTable#withKey}. A key consists of one or more parts, like a primary key with
+ * several columns. Keys are sorted by their first part, then by the second, and so on, so you do
+ * not need to pad the parts or join them with a separator.
  *
  * <pre>{@code
  * lines.put(ViewKey.of(orderId, 3), line);

@@ -3,8 +3,9 @@ package io.pekkoraft.protocol;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an
- * expired session is not mistaken for a message of an open session.
+ * Identifies a client session (thesis §6.3). Each peer counts its ids up from a random number, so
+ * in practice an id is not reused, and a delayed message of an expired session is not mistaken for
+ * a message of an open session.
  *
  * @param value the numeric value of the id, at least 1
  */

@@ -12,9 +12,8 @@ import java.util.Optional;
  * follow the Raft log command by command.
  *
  * @param timer the log entry of the timer that issued the command, or empty if a client proposed
- *     the command
- * @param effect the effect that the command handler returned, or empty if the handler failed or its
- *     effect was rejected
+ *     the command. A state machine starts a timer to have a command applied later
+ * @param effect the effect that the command handler returned, or empty if the handler failed
  */
 record AppliedCommand(
     CommandContext context,

@@ -43,8 +43,9 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Each peer runs in its own simulated process, with its own simulated disk.
  *
  * <p>All times are virtual: time advances only in methods such as {@link #runFor} and {@link
- * #await}. A method throws an {@link IllegalArgumentException} if it is given an unknown peer id.
- * Only the test's thread may use this class.
+ * #await}. A method that injects a fault or sends a request throws an {@link
+ * IllegalArgumentException} if it is given an unknown peer id. Only the test's thread may use this
+ * class.
  */
 public final class Cluster {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -202,7 +203,7 @@ public final class Cluster {
    * Starts a simulated failure detector for each peer's process. Followers can then notice that
    * their leader's process has stopped, and start an election before their election timeout
    * expires. Until this method is called, followers notice this only through that timeout. {@link
-   * Chaos} calls this method in half of its runs.
+   * Chaos} calls this method in about half of its runs.
    */
   public void startFailureDetectors() {
     processes.startFailureDetectors();
@@ -214,8 +215,8 @@ public final class Cluster {
   }
 
   /**
-   * Keeps the actors of a peer's process busy for {@code duration}. Timers expire and messages
-   * arrive during this time, but the actors handle them only afterward.
+   * Keeps the actors of a peer's process busy for {@code duration}. The actors' timers expire and
+   * messages arrive during this time, but the actors handle them only afterward.
    */
   public void busy(PeerId id, Duration duration) {
     processes.keepBusy(network.requirePeer(id), duration);
@@ -266,8 +267,9 @@ public final class Cluster {
   }
 
   /**
-   * Lets the run continue when the state machine publishes a value, or starts a timer with a
-   * command, that cannot be serialized. A test can then check how the peers handle this.
+   * Lets the run continue when the state machine publishes a value to its subscribers, or starts a
+   * timer (which has a command applied later), and that value or command cannot be serialized. A
+   * test can then check how the peers handle this.
    */
   void tolerateUnserializableEffects() {
     oracles.tolerateUnserializableEffects();
@@ -391,7 +393,7 @@ public final class Cluster {
 
   /**
    * Starts a separate process that subscribes to the values of the given type that the state
-   * machine publishes from now on.
+   * machine publishes from now on. A command handler publishes a value with {@code thenPublish}.
    */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type) {
     return subscribe(type, Optional.empty());
@@ -475,7 +477,10 @@ public final class Cluster {
     return LogIndex.of(clients.latestAcknowledged());
   }
 
-  /** Returns the history of the calls that all clients have made so far, with their results. */
+  /**
+   * Returns the history of the calls that the clients have made so far, with their results. It
+   * omits the reads that need not be linearizable.
+   */
   History history() {
     return shared.history();
   }
@@ -665,8 +670,9 @@ public final class Cluster {
 
   /**
    * Waits until all running members have applied the same commands. While a timer of the state
-   * machine is pending, the method waits only for the commands that some peer had applied before
-   * this call, because timers may keep issuing new commands forever.
+   * machine (a command that it has scheduled for later) is pending, the method waits only for the
+   * commands that some peer had applied before this call, because timers may keep issuing new
+   * commands forever.
    */
   public void awaitAgreement() {
     var last = oracles.lastCommandIndex();

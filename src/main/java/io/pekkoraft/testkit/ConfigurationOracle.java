@@ -174,8 +174,8 @@ final class ConfigurationOracle {
 
   /**
    * Returns true if the peers that are still allowed to vote form a quorum of the configuration. A
-   * peer that has lost the end of its log does not vote until it is repaired, whereas a peer that
-   * has lost only its snapshot still votes.
+   * peer that has lost the end of its log does not vote until a leader has sent it the missing
+   * entries, whereas a peer that has lost only its snapshot still votes.
    */
   private boolean canElect(Configuration configuration) {
     var complete = configuration.peers().stream().filter(peer -> !disks.of(peer).isIncomplete());

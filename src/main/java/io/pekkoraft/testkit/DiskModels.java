@@ -48,7 +48,7 @@ final class DiskModels {
   /**
    * Records that a peer has lost the end of its journal, so that only {@code events} remain. The
    * peer counts as <em>incomplete</em>, which means that it must not vote, until a leader has
-   * repaired it.
+   * repaired it by sending it the missing entries.
    */
   void shortened(PeerId peer, List<Object> events) {
     var state = new PersistentState(founders);

@@ -22,9 +22,11 @@ import java.util.Set;
  */
 final class FinalCheck {
   /**
-   * The check waits for a state machine timer to fire only if the timer's delay is at most this
-   * long, because simulating each virtual second costs real time. For longer timers, {@link
-   * #requireSamePendingTimers} only verifies that the peers still hold the expected number of them.
+   * The check waits for a state machine timer (a command that the state machine has scheduled for
+   * later) to fire only if the timer's delay, or the time left until the instant to which it is
+   * set, is at most this long. The reason is that simulating each virtual second costs real time.
+   * For longer timers, {@link #requireSamePendingTimers} only verifies that the peers still hold
+   * the expected number of them.
    */
   private static final Duration AWAITED_DELAY = Duration.ofSeconds(10);
 
@@ -135,9 +137,9 @@ final class FinalCheck {
   }
 
   /**
-   * Returns true if the group has a leader, no running member is still waiting for the repair of
-   * lost data, and all running members have the same last index and have committed and applied
-   * their whole log.
+   * Returns true if the group has a leader, no running member is still waiting to get lost data
+   * back, and all running members have the same last index and have committed and applied their
+   * whole log.
    *
    * <p>Equal applied indexes would not be enough: until a new leader commits an entry of its own
    * term, it is possible that no member has applied the last acknowledged entry. The logs are not

@@ -82,9 +82,10 @@ final class LogOracle {
 
   /**
    * Returns the number of entries that leaders have appended for the state machine without a client
-   * request. These entries fire its timers, record the elapsed time for the timers, or switch the
-   * group to a newer version of the state machine. {@link Oracles} fails a run if a log is longer
-   * than expected, and adds this number to the expected length.
+   * request. These entries fire its timers (commands that it has scheduled for later), record the
+   * elapsed time for the timers, or switch the group to a newer version of the state machine.
+   * {@link Oracles} fails a run if a log is longer than expected, and adds this number to the
+   * expected length.
    */
   long entriesForMachine() {
     return entriesForMachine.size();
@@ -92,8 +93,8 @@ final class LogOracle {
 
   /**
    * Returns the state machine timers that were skipped. A timer fires through a log entry, and an
-   * operator can ask the group to skip an entry that cannot be applied. The command of such a timer
-   * is never applied.
+   * operator can ask the group to skip an entry that cannot be applied. A peer that skips the entry
+   * does not apply the timer's command.
    */
   Set<TimerEntry> skippedTimers() {
     var skipped =

@@ -21,9 +21,10 @@ import java.util.stream.Collectors;
  *
  * <p>A general linearizability checker searches among all possible orders, and executes the
  * commands in each. Such a checker cannot execute a command whose handler uses the log index, the
- * timestamp or timers, because the clients' history does not contain these inputs. The simulator,
- * however, records which commands were applied, with which context, and when (see {@link
- * ReplayedLog}). This class therefore only has to verify the order of the log:
+ * timestamp or timers (commands that the state machine schedules for later), because the clients'
+ * history does not contain these inputs. The simulator, however, records which commands were
+ * applied, with which context, and when (see {@link ReplayedLog}). This class therefore only has to
+ * verify the order of the log:
  *
  * <ol>
  *   <li>Each acknowledged command took effect between its call and its return, with the result that

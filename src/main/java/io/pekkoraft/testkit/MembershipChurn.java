@@ -120,8 +120,8 @@ final class MembershipChurn {
   }
 
   /**
-   * Returns true if the group keeps a quorum of undamaged peers when {@code victim} loses data now.
-   * Returns false while a membership change is in flight.
+   * Returns true if {@code victim} may lose data now. Among other conditions, the group must keep a
+   * quorum of undamaged peers, and no membership change may be in flight.
    */
   boolean canLoseData(PeerId victim) {
     changesInFlight.removeIf(change -> change.get().isPresent());

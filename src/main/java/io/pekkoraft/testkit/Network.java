@@ -24,8 +24,8 @@ import org.apache.pekko.serialization.Serializers;
  * {@link Cluster#network}.
  *
  * <p>The network can lose, duplicate, delay and reorder messages. A <em>link</em> is one direction
- * of the connection between two peers, and each link can be cut or slowed separately. Every message
- * between peers is serialized and deserialized by its production serializer.
+ * of the connection between two peers, and each link can be cut or slowed separately. The Raft
+ * messages between peers are serialized and deserialized by their production serializers.
  *
  * <p>All durations are in virtual time. Only the test's thread may use this class.
  */
@@ -69,7 +69,8 @@ public final class Network {
    * @param minLatencyNanos the minimum latency of a message
    * @param maxLatencyNanos the maximum latency of a message, exclusive
    * @param lossProbability the probability that a message is lost
-   * @param duplicationProbability the probability that a message arrives twice
+   * @param duplicationProbability the probability that a Raft message between peers, or a ping of a
+   *     failure detector, arrives twice
    * @param replyDelayProbability the probability that a peer's reply to an append, vote, pre-vote
    *     or read index request is delayed in addition to its latency
    * @param maxReplyDelayNanos the maximum additional delay of such a reply

@@ -147,8 +147,8 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Keeps the node's actors busy until the given virtual time. Timers still fire and messages still
-   * arrive, but no actor processes its mailbox.
+   * Keeps the node's actors busy until the given virtual time. The timers of Pekko's scheduler
+   * still fire and messages still arrive, but no actor processes its mailbox.
    */
   void keepBusyUntil(long untilNanos) {
     busyUntil = Math.max(busyUntil, untilNanos);

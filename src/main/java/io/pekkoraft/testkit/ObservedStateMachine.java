@@ -38,7 +38,8 @@ import org.apache.pekko.serialization.Serialization;
 /**
  * Wraps the application's state machine on a simulated peer, and reports each applied command,
  * state and snapshot to the {@link Oracles}, which check the run. The wrapper also verifies that
- * results, queries and published values can be serialized.
+ * results, queries and the values that the state machine publishes to its subscribers can be
+ * serialized.
  *
  * <p>The state of the wrapper consists of the application's state and the commands that led to it.
  * A snapshot contains the application's state and the log index of the last command, but not the
@@ -162,7 +163,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
 
   /**
    * Returns an effect that persists {@code state}, and that has the same timer changes, published
-   * values and result as the wrapped state machine's {@code effect}.
+   * values and result as the wrapped state machine's {@code effect}. A timer is a command that the
+   * state machine schedules for later.
    */
   private Effect<?, ObservedState<S>> withState(Effect<?, S> effect, ObservedState<S> state) {
     var builder = Effect().persist(state);

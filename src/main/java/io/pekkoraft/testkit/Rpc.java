@@ -75,8 +75,8 @@ public sealed interface Rpc {
   record AppendAccepted(Term term, PeerId followerId, LogIndex matchIndex) implements Rpc {}
 
   /**
-   * The reply of a follower that has rejected an {@link AppendEntries} request, because its log
-   * does not contain the preceding entry or because it has seen a newer term.
+   * The reply of a follower that has rejected an {@link AppendEntries} request, for example because
+   * its log does not contain the preceding entry or because it has seen a newer term.
    *
    * @param prevLogIndex the {@code prevLogIndex} of the rejected request
    * @param hint the position of the last entry in the follower's log that may match the leader's
@@ -151,8 +151,9 @@ public sealed interface Rpc {
 
     /**
      * Returns the name of the state machine timer that this entry fires, or empty if the entry does
-     * not fire a timer. The timer's command is not in the entry, because each peer has stored that
-     * command since the timer was started.
+     * not fire a timer. Such a timer is a command that the state machine has scheduled for later.
+     * The timer's command is not in the entry, because each peer has stored that command since the
+     * timer was started.
      */
     public Optional<String> firedTimer() {
       return original

@@ -269,7 +269,10 @@ public final class SimulatedClient {
     dropsReplies = true;
   }
 
-  /** Drops all messages from and to this client until {@link #reconnect} is called. */
+  /**
+   * Drops all replies to this client, and all requests that it sends from now on, until {@link
+   * #reconnect} is called.
+   */
   public void isolate() {
     dropsReplies = true;
     dropsRequests = true;

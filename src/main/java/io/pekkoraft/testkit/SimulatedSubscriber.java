@@ -164,8 +164,8 @@ public final class SimulatedSubscriber<T> {
   }
 
   /**
-   * Drops all messages between the subscriber and the given peer until {@link #reconnect} is
-   * called.
+   * Drops all messages that the subscriber and the given peer send to each other from now on, until
+   * {@link #reconnect} is called.
    */
   public void disconnect(PeerId peer) {
     unreachable.add(peer);

@@ -122,9 +122,9 @@ public final class Simulation {
    * consistency.
    *
    * <p>The check replays the applied commands in log order, including the commands that the state
-   * machine's own timers have fired. The command handler receives the same {@link
-   * io.pekkoraft.CommandContext} (log index, timestamp and so on) as it did on the peers. Commands
-   * and results are compared with {@code equals}.
+   * machine has scheduled for itself with {@linkplain io.pekkoraft.Effect#timers() timers}. The
+   * command handler receives the same {@link io.pekkoraft.CommandContext} (log index, timestamp and
+   * so on) as it did on the peers. Commands and results are compared with {@code equals}.
    */
   public Simulation linearizable() {
     return linearizable(Object.class, request -> "all");

@@ -126,7 +126,8 @@ public final class StateMachineTestKit<State> {
    *     has changed nothing
    * @throws AssertionError if the command, a value in its effect or the new state does not survive
    *     serialization, or if the command would make a peer stop applying its log, for example
-   *     because the handler fails with an I/O error
+   *     because the handler fails with an I/O error. A state of 4 KiB or more is checked only after
+   *     some of its changes
    */
   // A handler replies with the result type that the command declares.
   @SuppressWarnings("unchecked")
@@ -150,14 +151,16 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Advances time by {@code duration}, and fires the timers that become due. Each timer fires
-   * exactly at its deadline, including a timer that another timer's command starts during this
-   * call. This method therefore never returns if a timer keeps restarting itself without a delay.
+   * Advances time by {@code duration}, and fires the {@linkplain Effect#timers() timers} (commands
+   * that the state machine has scheduled) that become due. A timer that is already overdue fires
+   * immediately. Any other timer fires exactly at its deadline, including a timer that another
+   * timer's command starts during this call. This method therefore never returns if a timer keeps
+   * restarting itself without a delay.
    *
    * @param duration the time to advance by, which must not be negative
    * @return the effects of the timers' commands, in the order in which the timers fired
-   * @throws CommandFailed if the command of a timer fails. The time then remains at that timer's
-   *     deadline
+   * @throws CommandFailed if the command of a timer fails. The time then remains at the moment at
+   *     which that timer fired
    */
   public List<Effect<?, State>> advance(Duration duration) {
     if (duration.isNegative()) {

@@ -168,8 +168,8 @@ final class StateOracle {
   }
 
   /**
-   * Fails the run because a command, query, result or published value was different after
-   * serialization and deserialization.
+   * Fails the run because a command, query, result or value published to subscribers was different
+   * after serialization and deserialization.
    */
   void valueChanged(RoundTripException reason) {
     onViolation.accept(new AssertionError(reason.getMessage(), reason));

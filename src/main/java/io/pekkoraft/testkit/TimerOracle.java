@@ -14,14 +14,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the timers of a state machine during a simulation: each timer that is neither canceled nor
- * restarted must fire exactly once, and never early. A timer is a named command that the state
- * machine has scheduled, either after a delay or at an instant.
+ * Checks the timers of a state machine during a simulation: each timer must fire exactly once, and
+ * never early, unless it is canceled or restarted, or an operator skips its log entry. A timer is a
+ * named command that the state machine has scheduled, either after a delay or at an instant.
  *
  * <p>This oracle (a check that runs alongside the simulation) learns about timers from the effects
  * that the command handler returns. It measures delays in the simulator's virtual time, because the
  * clocks of the peers may drift or jump. A timer that is set to an instant counts as early if no
- * leader's wall clock has reached that instant.
+ * peer's wall clock has reached that instant.
  */
 final class TimerOracle {
   private final Oracles.Violations violations;
@@ -29,8 +29,8 @@ final class TimerOracle {
   private final Set<Command<?>> firedCommands = new HashSet<>();
 
   /**
-   * For each wall-clock timestamp, the virtual time in nanoseconds at which a leader first read
-   * that timestamp from its clock.
+   * For each wall-clock timestamp, the virtual time in nanoseconds at which a peer, usually the
+   * leader, first read that timestamp from its clock.
    */
   private final Map<Instant, Long> readAtNanos = new HashMap<>();
 
@@ -41,7 +41,7 @@ final class TimerOracle {
    * A timer that has been started, and has neither fired nor been canceled.
    *
    * @param startNanos the virtual time from which the delay is measured: the moment at which a
-   *     leader's wall clock first gave the timestamp of the command that started the timer
+   *     peer's wall clock first gave the timestamp of the command that started the timer
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
     /**
@@ -107,8 +107,8 @@ final class TimerOracle {
     }
     if (timer.start() instanceof TimerChange.StartAt start) {
       // Comparing the timestamps is sufficient. applied() checks that each command's timestamp
-      // comes from a leader's wall clock, so a timestamp at or after the timer's instant shows that
-      // a leader's clock has reached that instant.
+      // comes from a peer's wall clock, so a timestamp at or after the timer's instant shows that a
+      // peer's clock has reached that instant.
       violations.require(
           !applied.context().timestamp().isBefore(start.time()),
           "a timer never fires before its instant: %s, which began at index %s, has fired at %s",

@@ -371,8 +371,8 @@ final class World {
   }
 
   /**
-   * Runs {@code body}, which starts the node. Whenever {@code body} waits for a future, the queued
-   * tasks are run.
+   * Runs {@code body}, which starts the node. Whenever {@code body} waits for a Scala future, the
+   * queued tasks are run.
    */
   void boot(Node node, Runnable body) {
     try {
@@ -391,8 +391,8 @@ final class World {
 
   /**
    * Runs {@code body} in such a way that the queued tasks are run whenever {@code body} waits for a
-   * future. The simulation has no other thread that could complete the future. A blocking call from
-   * inside a task fails the run.
+   * Scala future. The simulation has no other thread that could complete the future. Such a wait
+   * from inside a task fails the run.
    */
   private <T> T runWithoutBlocking(Supplier<T> body) {
     var drainBeforeWaiting =

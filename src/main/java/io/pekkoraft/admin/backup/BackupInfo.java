@@ -24,7 +24,11 @@ public interface BackupInfo {
   /** The total size of the backup's data files, in bytes. */
   long bytes();
 
-  /** The host and the directory of the backup, such as {@code ops-1:/backups/monday}. */
+  /**
+   * Where the backup is stored: normally its host and directory, such as {@code
+   * ops-1:/backups/monday}. For a backup in the archive (the continuous backup), this is its
+   * location in the archive.
+   */
   String location();
 
   /**

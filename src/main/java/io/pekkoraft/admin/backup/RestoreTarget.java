@@ -8,9 +8,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Specifies the new cluster that a restore creates from a backup: the data directories of its nodes
- * and, optionally, the number and placement of its replicas. Create a target with {@link #of}. Any
- * value that is not set is taken from the backup. This class is immutable, so each {@code with}
- * method returns a copy.
+ * and, optionally, the number and placement of its replicas. Create a target with {@link #of}. A
+ * value that is not set has a default, which is usually taken from the backup. This class is
+ * immutable, so each {@code with} method returns a copy.
  *
  * <pre>{@code
  * RestoreTarget.of(List.of(Path.of("n1"), Path.of("n2"), Path.of("n3"))).withReplicas(3)

@@ -73,7 +73,9 @@ public class Health implements Extension {
    *
    * <ul>
    *   <li>The embedded journal, in which the peers store their Raft logs, is open.
-   *   <li>The node's peers are running, have caught up with their groups, and know their leaders.
+   *   <li>The node's peers are running, have caught up with their groups, know their leaders, and
+   *       have no other problem that {@linkplain Problem#fails fails} this check, such as a stalled
+   *       disk.
    *   <li>Each {@linkplain #require condition} is met.
    * </ul>
    *
@@ -81,10 +83,10 @@ public class Health implements Extension {
    * all nodes unready. A node therefore stays ready if it reaches a quorum of at least one of these
    * groups, and also a majority of all nodes that hold replicas of the event store.
    *
-   * <p>A node with a new, empty data directory may replace a node whose replicas were lost. Some
-   * groups then lack a replica, and stopping another node could cost them their quorum. A rolling
-   * restart stops the next node as soon as the new node is ready, so the new node becomes ready
-   * only when another node could safely be stopped.
+   * <p>A node with a new, empty data directory ({@code pekko-raft.data-dir}) may replace a node
+   * whose replicas were lost. Some groups then lack a replica, and stopping another node could cost
+   * them their quorum. A rolling restart stops the next node as soon as the new node is ready, so
+   * the new node becomes ready only when another node could safely be stopped.
    */
   public CompletionStage<HealthReport> ready() {
     return run(Check.READY);
@@ -189,9 +191,9 @@ public class Health implements Extension {
    * @param name the name of the condition. The condition replaces an earlier condition with the
    *     same name
    * @param problems a function that returns the problems that prevent readiness, or an empty list
-   *     if the condition is met. The function is called for each readiness and startup check, on
-   *     any thread, and must not block. Create the problems with {@link Problem#notStarted} or
-   *     {@link Problem#notReady}
+   *     if the condition is met. The readiness and startup checks call the function on any thread,
+   *     and it must not block. Create the problems with {@link Problem#notStarted} or {@link
+   *     Problem#notReady}
    */
   public void require(String name, Supplier<List<Problem>> problems) {
     conditions.put(name, problems);

@@ -62,10 +62,10 @@ public final class NodeExtension extends ExtensionId<Extension> {
    * plugins normally needs no node, because these plugins replace the replicated journal (this
    * library's Pekko Persistence plugin).
    *
-   * <p>The exception is a node that is configured without the replicated journal. Such a node runs
-   * only the application's own Raft state machines, which the in-memory plugins do not replace. It
-   * therefore starts even in such a test, provided that it is configured to use a temporary data
-   * directory.
+   * <p>The exception is a node that is configured without the replicated journal. Such a node
+   * exists to run the application's own Raft state machines, which the in-memory plugins do not
+   * replace. It therefore starts even in such a test, provided that it is configured to use a
+   * temporary data directory (the directory in which a node stores its data).
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -33,9 +33,9 @@ import java.util.Optional;
  * @param unreadTo 0 if all requested events were read. The events are read from the newest to the
  *     oldest. If a size limit was reached, the events up to this offset are missing from {@code
  *     lastOffsets}, so the caller must assume that they may have any tag
- * @param lastGap the highest sequence number in the requested range that has no event although an
- *     earlier event in the range exists, or 0 if no such number was found. A number has no event
- *     if, for example, the journal rejected that event
+ * @param lastGap the highest sequence number in the requested range, up to {@link #highest}, that
+ *     has no event although an earlier event in the range exists, or 0 if no such number was found.
+ *     A number has no event if, for example, the journal rejected that event
  */
 public record EntityInventory(
     IdSummary summary,

@@ -87,7 +87,10 @@ public sealed interface EventRequest<R> {
     return false;
   }
 
-  /** Returns the total size of the payloads in this request, in bytes. */
+  /**
+   * Returns the total size of the payloads in this request, in bytes. The metadata of events and
+   * snapshots is not counted.
+   */
   default long payloadBytes() {
     return 0;
   }

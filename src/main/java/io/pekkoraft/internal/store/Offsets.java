@@ -125,7 +125,8 @@ public final class Offsets {
 
   /**
    * Returns the offset of the whole event, given the offset of one of the parts into which an event
-   * adapter has split the event.
+   * adapter has split the event. An imported offset does not number the parts, and is returned
+   * unchanged.
    */
   public static long ofWhole(long offset) {
     return isImported(offset) ? offset : offset | ALL_PARTS;

@@ -58,7 +58,7 @@ public final class ShardedProjection {
    * {@code ShardedDaemonProcess}.
    *
    * @param name the name of the projection, which must also be the name of its view if it fills a
-   *     view
+   *     view (a read model in the event store)
    * @param instances the number of instances, from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
    *     range

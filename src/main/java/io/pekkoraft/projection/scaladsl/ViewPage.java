@@ -6,7 +6,8 @@ import scala.Option;
 import scala.collection.immutable.Seq;
 
 /**
- * One page of the result of a view query, as returned by {@link ViewReader#page}.
+ * One page of the result of a query on a view (a read model), as returned by {@link
+ * ViewReader#page}.
  *
  * @param rows the rows of the page, in the order of the query
  * @param nextPageToken the token to pass to {@link ViewQuery#after} to read the next page, or

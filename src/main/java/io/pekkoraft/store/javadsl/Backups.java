@@ -134,7 +134,8 @@ public final class Backups {
 
   /**
    * Returns the status of the archive (the continuous backup), or empty if {@code
-   * pekko-raft.archive.location} is not set. This method does not block.
+   * pekko-raft.archive.location} is not set or this node does not run the replicated journal. This
+   * method does not block.
    */
   public Optional<ArchiveStatus> archive() {
     return archiveNode().map(ArchiveNode::status);

@@ -452,8 +452,8 @@ public final class ProjectionAdmin {
   /**
    * Skips the event on which an instance keeps failing, whether because the handler throws an
    * exception, the resulting rows cannot be stored, or the event cannot be deserialized. The
-   * instance tries the event once more, and skips it only if it fails again. No other event is ever
-   * skipped, so it is safe to repeat the call.
+   * instance tries the event once more, and skips it only if it fails again. This call never skips
+   * any other event, so it is safe to repeat.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the offset of the event, as reported in the instance's {@link

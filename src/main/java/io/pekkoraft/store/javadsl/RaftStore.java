@@ -22,8 +22,8 @@ import org.apache.pekko.annotation.ApiMayChange;
 /**
  * The entry point for operating the event store, which holds the data of the replicated journal.
  * This Pekko extension offers the operations that an application may want to automate, and can be
- * used on any node. The command-line tool and the HTTP admin routes offer these operations and all
- * other administrative operations. This class is thread-safe.
+ * used on any node. The command-line tool and the HTTP admin routes offer further administrative
+ * operations. This class is thread-safe.
  *
  * <pre>{@code
  * var store = RaftStore.get(system);
@@ -37,8 +37,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * "pekko-raft"}, the event store starts with the actor system. If it includes only {@code
  * "pekko-raft-cluster"}, the cluster has no event store, and the methods that need the store throw
  * an {@link IllegalStateException}. If it includes neither, the first method that needs the store
- * starts it, and blocks while the node's data directory is opened. {@link #backups} never starts
- * the store.
+ * starts it, and blocks while the node's data directory (which holds all data that the node stores)
+ * is opened. {@link #backups} never starts the store.
  *
  * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
  * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an

@@ -20,15 +20,16 @@ import java.util.function.Function;
  * Linearizability.of(new Counter()).requireLinearizable(history);
  * }</pre>
  *
- * <p>The search algorithm is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993)
+ * The search algorithm is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993)
  * with the memoization of Lowe (Testing for Linearizability, 2017). The search is limited by a
  * number of steps rather than by time, so that the same history receives the same verdict on any
  * computer.
  *
  * <p>Results, states and commands are compared with {@code equals}. A history does not contain log
- * positions, so each command handler is called with index 0 and term 0 in its context. Use this
- * class only for a state machine that does not depend on its context and starts no timers. {@code
- * Simulation.linearizable} has access to the log, and does not have this restriction.
+ * positions, so the search calls the command handler with index 0 and term 0 in its context. Use
+ * this class only for a state machine that does not depend on its context and schedules no commands
+ * with timers. {@code Simulation.linearizable} has access to the log, and does not have this
+ * restriction.
  *
  * <p>Instances are immutable: {@link #perKey} and {@link #maxSteps} return a modified copy.
  */

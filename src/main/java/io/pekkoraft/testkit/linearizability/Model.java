@@ -69,9 +69,10 @@ final class Model<S> {
   }
 
   /**
-   * Returns true if the request starts or cancels a timer in this state, or if its effect differs
-   * between two sample contexts (log index, term and timestamp). A history contains neither timers
-   * nor contexts, so the verdict may be wrong for such a request.
+   * Returns true if the request starts or cancels a timer (a command that the state machine
+   * schedules for later) in this state, or if its effect differs between two sample contexts (log
+   * index, term and timestamp). A history contains neither timers nor contexts, so the verdict may
+   * be wrong for such a request.
    */
   boolean needsLog(S state, Object request) {
     if (!(request instanceof Command<?> command)) {

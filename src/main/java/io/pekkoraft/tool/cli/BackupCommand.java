@@ -114,8 +114,8 @@ final class BackupCommand {
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
-     * How long the command waits for the node's response, and then for each further piece of the
-     * backup. This timeout does not limit the duration of the whole backup.
+     * How long the command waits by default for the node's response, and then for each further
+     * piece of the backup. This timeout does not limit the duration of the whole backup.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -28,8 +28,8 @@ final class ClusterArchive {
 
   /**
    * Opens the cluster's archive, passes a {@link RestorePlanner} for that archive to {@code
-   * reader}, and returns the reader's result. Any damage that the reader finds in the archive is
-   * reported to the cluster.
+   * reader}, and returns the reader's result. If the planner finds a missing or corrupt object in
+   * the archive, this method tries to report the damage to the cluster.
    *
    * @throws CommandException if this machine finds no archive at the location
    */

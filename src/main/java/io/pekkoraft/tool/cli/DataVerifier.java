@@ -50,7 +50,8 @@ final class DataVerifier {
       List<String> damages) {
     /**
      * Returns true if the peer's journal is readable, but the peer has lost writes and has not been
-     * repaired yet. Such a peer does not vote until a leader has repaired it.
+     * repaired yet. Such a peer normally does not vote until a leader has repaired it by sending it
+     * the missing entries.
      */
     boolean isIncomplete() {
       return recovered.filter(summary -> !summary.isComplete()).isPresent();

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
  *   <li>{@code --salvage-to} does the same for a damaged directory, by writing the usable data to a
  *       new directory.
  *   <li>{@code --reuse-indexes} lets incomplete peers vote again. An incomplete peer has lost
- *       writes, and normally does not vote until a leader has repaired it.
+ *       writes, and normally does not vote until a leader has sent it the missing entries.
  *   <li>{@code --actors} concerns persistent actors that are not Raft peers, but store their events
  *       in the same journal (the node's write-ahead log). After the journal has lost writes, the
  *       recovery of these actors fails. This option lets them recover from their remaining events.

@@ -56,8 +56,8 @@ import picocli.CommandLine.Parameters;
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /**
-   * How long the command waits for each response of the node, and for each further piece of the
-   * backup that it downloads. This timeout does not limit the duration of the whole export.
+   * How long the command waits by default for each response of the node, and for each further piece
+   * of the backup that it downloads. This timeout does not limit the duration of the whole export.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

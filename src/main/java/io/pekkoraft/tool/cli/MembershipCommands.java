@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
  */
 final class MembershipCommands {
   /**
-   * The request timeout. It is longer than the 60 seconds that the node waits for a membership
-   * change, so that the node's reply arrives first.
+   * The default request timeout. It is longer than the 60 seconds that the node waits for a
+   * membership change, so that the node's reply arrives first.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 

@@ -18,9 +18,10 @@ import java.util.Optional;
  * log is stored as an event. The usable entries start after an intact snapshot, or at the beginning
  * of the log, and continue until a journal event is missing or corrupt.
  *
- * <p>The missing or corrupt event may have replaced entries (§5.3), so the entries that were
- * appended after that event are not used even if their indexes fit. For example, if entries 1 to 10
- * are followed by a corrupt event and then by entries 11 to 20, only entries 1 to 10 are salvaged.
+ * <p>The missing or corrupt event may have replaced entries (§5.3), so later entries are not
+ * appended to those that were read before that event, even if their indexes fit. For example, if
+ * entries 1 to 10 are followed by a corrupt event and then by entries 11 to 20, only entries 1 to
+ * 10 are salvaged.
  */
 final class SalvagedLog implements PeerEventListener {
   private static final int ENTRIES_PER_EVENT = 64;

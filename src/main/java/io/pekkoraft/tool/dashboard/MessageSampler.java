@@ -28,9 +28,9 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
  * sampler counts all messages, but keeps only a limited number of each kind between two calls of
  * {@link #takeSamples}.
  *
- * <p>The sampler also records the latency of each batch of log entries, from the start of its
- * replication until the leader has applied it. This class is thread-safe, and its memory usage is
- * bounded.
+ * <p>The sampler also records the latencies of a limited number of batches of log entries, each
+ * from the start of the batch's replication until the leader has applied it. This class is
+ * thread-safe, and its memory usage is bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_LATENCIES = 1024;

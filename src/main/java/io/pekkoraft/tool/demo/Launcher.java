@@ -35,8 +35,8 @@ final class Launcher {
   /**
    * An application that has started, with the HTTP route to serve for it.
    *
-   * @param banner the text that the process prints first. The placeholder <code>{url}</code> is
-   *     replaced with the URL of the HTTP server
+   * @param banner the introductory text that is printed once the server listens. The placeholder
+   *     <code>{url}</code> is replaced with the URL of the HTTP server
    */
   record Running(Route route, String banner) {}
 

@@ -107,7 +107,7 @@ final class TicketOfficeNode {
 
   /**
    * Returns a stage that completes when the node's actor system has terminated. A new node can then
-   * use the same address and data directory.
+   * use the same address, and the same directory for its data.
    */
   CompletionStage<Done> terminated() {
     return system.getWhenTerminated();

@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts and kills the three nodes of the ticket office demo, which all run in this process. Each
- * node keeps its address and its data directory across restarts. A node that terminates on its own,
- * because the cluster has downed it, is restarted automatically.
+ * node keeps its address and its data directory, in which it stores its Raft logs and events,
+ * across restarts. A node that terminates on its own, because the cluster has downed it, is
+ * restarted automatically.
  */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);

@@ -34,8 +34,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <p>The stream starts after the index in the {@code Last-Event-ID} header. Without that header, it
  * starts after the index in {@code ?after=}, and without either, at the current index. The stream
- * never skips a change: if it cannot deliver the next change, it sends an event of type {@code
- * failed} and completes.
+ * never skips a change: if the Raft group cannot supply the next change, the stream sends an event
+ * of type {@code failed} and completes.
  */
 final class WatchRoute extends AllDirectives {
   /**

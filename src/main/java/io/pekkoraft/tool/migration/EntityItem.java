@@ -139,12 +139,14 @@ public sealed interface EntityItem {
    *
    * @param deletedTo the sequence number up to which the events have been deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
-   *     no such deletion. Like an event, such a deletion uses up one sequence number
-   * @param exists false if the whole entity has been deleted and not written since
+   *     no such deletion or the sequence numbers have been reset since. Like an event, such a
+   *     deletion uses up one sequence number
+   * @param exists false if the whole entity, including any durable state, has been deleted and not
+   *     written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements EntityItem {
-    /** The head record of an entity from which nothing has ever been deleted. */
+    /** The head record of an entity that exists and has no deleted events. */
     public static final Head PLAIN = new Head(0, 0, true);
 
     @Override

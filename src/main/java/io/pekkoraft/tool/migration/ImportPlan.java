@@ -47,7 +47,10 @@ final class ImportPlan {
   private final ScanContext scan;
   private final PassRunner passes;
 
-  /** The {@link IdChange} of each persistence id that has rows to copy, keyed by the id. */
+  /**
+   * The {@link IdChange} of each persistence id of the source whose rows differ in the target,
+   * keyed by the id.
+   */
   private final DiskTables.Table changes;
 
   private final FingerprintTable outdatedIds;
@@ -185,7 +188,7 @@ final class ImportPlan {
             .equals(change.inSource().of(part));
   }
 
-  /** Returns the change of each persistence id that has rows to copy. */
+  /** Returns the change of each persistence id of the source whose rows differ in the target. */
   Stream<IdChange> changes() {
     return changes.entries().map(IdChange::decode);
   }
@@ -200,7 +203,7 @@ final class ImportPlan {
     passes.forEachChunk(pass, changedIds, changes(), IdChange::missingEvents, chunkIds, action);
   }
 
-  /** Returns the number of persistence ids that have rows to copy. */
+  /** Returns the number of persistence ids of the source whose rows differ in the target. */
   long changedIds() {
     return changedIds;
   }

@@ -131,7 +131,7 @@ public final class JournalImport implements AutoCloseable {
     }
   }
 
-  /** Returns the number of persistence ids that have new or changed rows. */
+  /** Returns the number of persistence ids of the source whose rows differ in the target. */
   public long changedIds() {
     return plan.changedIds();
   }

@@ -17,10 +17,10 @@ public interface MigrationSource extends AutoCloseable {
 
   /**
    * Returns a description of the database server. The server may change between the runs of an
-   * unfinished import, for example from a standby to the primary. Once the import has finished, a
-   * further run into the same target is rejected if it reads from a different server. The reason is
-   * that the other server might hold the journal of another tenant, whose tables have the same
-   * {@link #identity}.
+   * unfinished import, for example from a standby (a replica of the database) to the primary. Once
+   * the import has finished, a further run into the same target is rejected if it reads from a
+   * different server. The reason is that the other server might hold the journal of another tenant,
+   * whose tables have the same {@link #identity}.
    */
   default String server() {
     return "";

@@ -13,10 +13,10 @@ import java.io.File;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the application's configuration file for a migration command, and treats every {@code
- * include} as required. The configuration library normally ignores an include that it cannot find.
- * The command does not have the application's class path, so it could otherwise silently miss an
- * included file that holds the cluster's settings.
+ * Parses the application's configuration file for a migration command, and treats each {@code
+ * include} of a file or a class path resource as required. The configuration library normally
+ * ignores an include that it cannot find. The command does not have the application's class path,
+ * so it could otherwise silently miss an included file that holds the cluster's settings.
  *
  * @param standard the default includer to which this includer delegates, or null until the
  *     configuration library has supplied it

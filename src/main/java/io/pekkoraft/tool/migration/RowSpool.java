@@ -110,7 +110,8 @@ final class RowSpool implements SourceIndex {
   /**
    * Validates one row, and reports any problem to the {@link SourceFindings}. The scan calls this
    * method in sorted order for each row that will be copied, except for {@link EntityItem.Head}
-   * rows. Such a row has no payload, and only records how far an entity's events have been deleted.
+   * rows. Such a row has no payload, and records, among other things, how far an entity's events
+   * have been deleted.
    *
    * @param successor the next row of the same persistence id and part, if there is one
    */

@@ -14,7 +14,8 @@ public interface ClusterMembers {
   NodeIncarnation self();
 
   /**
-   * Returns the members of the cluster, oldest first. The list is empty until this node has joined.
+   * Returns the members of the cluster in this node's data center, oldest first. The list is empty
+   * until this node has joined.
    */
   List<MemberState> states();
 

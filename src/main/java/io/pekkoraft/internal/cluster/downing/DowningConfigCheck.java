@@ -28,16 +28,16 @@ public final class DowningConfigCheck {
       "pekko.management.cluster.bootstrap.join-decider.class";
 
   /**
-   * A periodic task of Pekko Cluster or Cluster Sharding causes a warning if its interval is at
-   * least this long, because long intervals delay each failover. The library's configuration file
-   * sets shorter intervals.
+   * The periodic tasks of Pekko Cluster and Cluster Sharding that this class checks cause a warning
+   * if their interval is at least this long, because long intervals delay each failover. The
+   * library's configuration file sets shorter intervals.
    */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
 
   private DowningConfigCheck() {}
 
   /**
-   * Checks the configuration, and logs a warning for each setting that delays or prevents a
+   * Checks the configuration, and logs warnings for settings that are known to delay or prevent a
    * failover.
    *
    * @throws IllegalArgumentException if a setting is invalid or unsafe, or if no downing provider

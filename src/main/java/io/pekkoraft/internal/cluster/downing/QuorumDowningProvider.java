@@ -21,7 +21,7 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   /**
    * Returns {@code pekko.cluster.down-removal-margin}, which is zero by default. No margin is
-   * needed, because this provider downs a member only after the member has stopped.
+   * needed, because this provider downs another member only after that member has stopped.
    */
   @Override
   public FiniteDuration downRemovalMargin() {

@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Collects the wall-clock readings of other nodes, so that this node's {@link ClusterClock} can
  * check its own time against a majority. Once a second, this class requests the time from each
- * <em>time source</em> (a node with a data directory) and passes the responses to the cluster
- * clock. It also answers the requests of other nodes, and logs when a clock fault appears or
- * clears.
+ * <em>time source</em> (a node with a data directory, in which it can store replicas) and passes
+ * the responses to the cluster clock. It also answers the requests of other nodes, and logs when a
+ * clock fault appears or clears.
  *
  * <p>The requests bypass Raft, so they need no leader. The messages also carry the {@link
  * LogicalClock}, from which the event store derives its offsets (the positions of the writes in the

@@ -11,9 +11,9 @@ import java.util.Optional;
 /**
  * What a node reports about its own clock, for the cluster status, the log and the metrics. The
  * values come from the node's {@link ClusterClock}, which compares the wall clock with the clocks
- * of the storing nodes (the nodes with a data directory). The time on which a majority of them
- * agrees is the <em>cluster time</em>. The <em>baseline time</em> is the cluster time without its
- * recent jumps.
+ * of the storing nodes (the nodes with a data directory, in which they can store replicas). The
+ * time on which a majority of them agrees is the <em>cluster time</em>. The <em>baseline time</em>
+ * is the cluster time without its recent jumps.
  *
  * @param skewMillis the amount by which the node's wall clock is ahead of the baseline time;
  *     negative if the wall clock is behind

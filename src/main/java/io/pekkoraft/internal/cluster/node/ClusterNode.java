@@ -64,8 +64,8 @@ public final class ClusterNode {
   /**
    * Creates the node without starting its peers.
    *
-   * @param placement the placement, which has opened this node's data directory but has not started
-   *     its peers
+   * @param placement the placement, which has opened this node's data directory (the directory in
+   *     which it stores its replicas) but has not started its peers
    */
   public ClusterNode(ActorSystem<?> system, Placement placement) {
     this.system = system;

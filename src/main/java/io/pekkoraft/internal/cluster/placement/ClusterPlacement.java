@@ -61,7 +61,7 @@ public final class ClusterPlacement implements Placement {
   private final PekkoCluster cluster;
   private final MachineGroups machines;
 
-  /** This node's data directory, or empty if the node stores no replicas. */
+  /** This node's data directory, or empty if the node has none. */
   private final Optional<OwnDataDir> ownDataDir;
 
   private volatile Optional<PlacementOperations> operations = Optional.empty();

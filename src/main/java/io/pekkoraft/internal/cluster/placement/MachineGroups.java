@@ -29,7 +29,7 @@ public interface MachineGroups {
    * Deletes a machine group and its data.
    *
    * @param evenIfInUse true to delete the group even if the application has initialized its state
-   *     machine on some node. Otherwise the deletion fails in that case
+   *     machine on some reachable node. Otherwise the deletion fails in that case
    * @return completes with true if the group existed
    */
   CompletionStage<Boolean> delete(String name, boolean evenIfInUse);

@@ -169,8 +169,9 @@ public interface Placement {
    * but still run their replicas of the placement group. If such nodes have a quorum of that group
    * and cannot reach the recorded cluster, one of them forms a new Pekko Cluster. It first waits
    * until the nodes that the table records must have stopped. (A member stops when it cannot renew
-   * its lease with the placement group; see {@code FoundingRules}.) It does not wait for an
-   * unrecorded node, which could therefore still be running entities.
+   * its lease, the time-limited right to stay in the cluster, with the placement group; see {@code
+   * FoundingRules}.) It does not wait for an unrecorded node, which could therefore still be
+   * running entities.
    */
   default boolean isInUnverifiedCluster() {
     return false;

@@ -18,7 +18,8 @@ import java.util.Optional;
  *     from {@code replicas}
  * @param groups the number of event groups (the Raft groups that store the event store's entities),
  *     which is fixed while the store runs
- * @param dataDirs the data directories of all nodes, sorted by node name
+ * @param dataDirs the data directories of all nodes (the directories in which they store their
+ *     replicas), sorted by node name
  * @param moves the replicas that are being moved
  * @param balanced true if no further replica moves or leadership transfers are needed
  * @param withoutQuorum the names of the groups that have no leader and no quorum among the
@@ -53,7 +54,7 @@ public record PlacementStatus(
      * permanently.
      */
     DRAINED,
-    /** The data directory's node is not reachable. */
+    /** The data directory's node is not reachable, or has not opened the directory. */
     DOWN,
     /**
      * The data directory's node has been unreachable for {@code pekko-raft.placement.lost-after},
@@ -74,7 +75,7 @@ public record PlacementStatus(
    *     run the application's state machines) in the directory
    * @param leaders the number of these replicas that lead their groups
    * @param whyNoReplica an explanation for the operator if the directory is {@link State#UP} but
-   *     has no replica, and otherwise empty
+   *     has none of these replicas, and otherwise empty
    */
   public record DataDir(
       String node,

@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param id identifies the plan. The operator passes the id to {@link RecoveryOperations#recover}
  *     to carry the plan out. The id changes when the lost data directories, the affected groups or
  *     the chosen replicas change
- * @param lostNodes the nodes whose data directories must never be used again after the recovery
+ * @param lostNodes the nodes whose data directories (the directories in which they store their
+ *     replicas) must never be used again after the recovery
  * @param groups the groups that can never elect a leader again, and that the recovery continues.
  *     All other groups stay unchanged
  */

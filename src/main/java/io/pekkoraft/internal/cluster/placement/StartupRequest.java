@@ -26,7 +26,7 @@ public final class StartupRequest {
   /**
    * Sends an idempotent request, and retries it after a short delay whenever it fails with a {@link
    * RaftException}. Any other failure is passed on. Cancelling the returned future stops the
-   * retries. The future never completes if the actor system terminates first.
+   * retries. The future may never complete if the actor system terminates first.
    */
   public static <R> CompletableFuture<R> untilAnswered(
       ActorSystem<?> system, Supplier<CompletionStage<R>> request) {

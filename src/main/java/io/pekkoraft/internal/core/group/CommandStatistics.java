@@ -47,8 +47,8 @@ public record CommandStatistics(long failures, long totalNanos, List<Long> bucke
 
   /**
    * Returns the statistics of the commands that have completed since {@code earlier}, which is an
-   * earlier reading of the same counters. If the counters were reset in between, returns these
-   * statistics unchanged.
+   * earlier reading of the same counters. If a count has decreased, the counters must have been
+   * reset in between, and these statistics are returned unchanged.
    */
   public CommandStatistics since(CommandStatistics earlier) {
     var difference = combine(earlier, (now, before) -> now - before);

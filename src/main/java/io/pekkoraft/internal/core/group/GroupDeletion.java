@@ -91,7 +91,8 @@ public final class GroupDeletion {
 
   /**
    * Returns the peers whose data must be erased on this node, including peers that were removed
-   * from the group long ago but still have snapshots or a journal here. This method blocks.
+   * from the group long ago but still have snapshots here, or events in the embedded journal (the
+   * built-in plugin that stores Raft logs on the local disk). This method blocks.
    */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);

@@ -63,7 +63,8 @@ public final class GroupNames implements Extension {
   /**
    * Reserves a name for a machine group. This method may block.
    *
-   * @return false if a plain group has the name, or has left data under the name on this node
+   * @return false if a plain group has the name, or has left data under the name in this node's
+   *     embedded journal (the built-in plugin that stores Raft logs on the local disk)
    */
   public boolean takeForMachineGroup(String name) {
     return owners.containsKey(name) ? isOfMachineGroup(name) : !hasData(name) && takeWithData(name);

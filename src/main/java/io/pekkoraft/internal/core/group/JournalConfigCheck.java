@@ -45,8 +45,9 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * Checks the configuration of the journal plugin that {@code settings} selects. Logs a warning,
-   * once for each plugin, if the plugin's circuit breaker is unsuitable.
+   * Checks the configuration of the journal plugin that {@code settings} selects, unless it is the
+   * test kit's journal. Logs a warning, once for each plugin, if the plugin's circuit breaker is
+   * unsuitable.
    *
    * @throws IllegalArgumentException if the plugin's {@code replay-filter.mode} is not {@code
    *     fail}, or if the plugin is this library's replicated journal for persistent actors. That

@@ -14,10 +14,10 @@ import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Notifies a watching peer when another peer, or the process of that peer's node, has certainly
- * stopped. A node that is merely slow or unreachable is not reported. Followers use these
- * notifications to start an election as soon as their leader has crashed, instead of waiting for
- * the election timeout.
+ * Notifies a watching peer when another peer in this actor system, or the process of a remote
+ * peer's node, has certainly stopped. A node that is merely slow or unreachable is not reported.
+ * Followers use these notifications to start an election as soon as their leader has crashed,
+ * instead of waiting for the election timeout.
  */
 public final class PeerDeathWatch {
   private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();

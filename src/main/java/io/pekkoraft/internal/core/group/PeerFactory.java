@@ -144,12 +144,12 @@ public final class PeerFactory {
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system),
-            // A node can be closed for writes, so that a standby cluster can take over (see
-            // WriteGate). The leader of a machine group (a group that ClusterRaft manages) then
-            // rejects all commands. A group of the event store (the replicated Pekko Persistence
-            // journal) must still accept internal commands, so its leader rejects nothing here. In
-            // the event store, the actor that proposes a group's commands rejects the writes of
-            // clients instead.
+            // A node can be closed for writes, so that a standby (a copy of this cluster for
+            // disaster recovery) can take over (see WriteGate). The leader of a machine group (a
+            // group that ClusterRaft manages) then rejects all commands. A group of the event store
+            // (the replicated Pekko Persistence journal) must still accept internal commands, so
+            // its leader rejects nothing here. In the event store, the actor that proposes a
+            // group's commands rejects the writes of clients instead.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(

@@ -199,8 +199,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Returns true if {@code system} has a registry, which means that the application has used a
-   * group in that actor system.
+   * Returns true if {@code system} has a registry. The registry is created on first use, for
+   * example when a peer starts.
    */
   public static boolean isUsed(ActorSystem<?> system) {
     return system.hasExtension(ID);

@@ -34,7 +34,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * vote and Raft log.
  *
  * <p>Some checks are possible only with the <em>embedded journal</em>, the built-in journal plugin
- * that writes to the write-ahead log in the node's data directory.
+ * that writes to the write-ahead log in the node's data directory ({@code pekko-raft.data-dir},
+ * which holds the node's stored data).
  */
 public final class PeerStorage {
   /**
@@ -234,8 +235,8 @@ public final class PeerStorage {
   }
 
   /**
-   * Deletes the journal and the snapshots of a stopped peer whose state machine keeps no data of
-   * its own on disk.
+   * Deletes the journal and the snapshots of a stopped peer, but not any data that the peer's state
+   * machine keeps on disk itself.
    */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {

@@ -85,7 +85,7 @@ public interface RaftMetrics {
    */
   default void written(long nanos) {}
 
-  /** Called when this peer has answered a read. */
+  /** Called when this peer has answered a read successfully. */
   default void read(ReadConsistency consistency) {}
 
   /**

@@ -51,7 +51,7 @@
  * <ul>
  *   <li>Calls on {@code features}. They lead to the package {@code feature}, which contains the
  *       functionality that neither the paper nor the thesis describes, such as state machine timers
- *       and the repair of lost data.
+ *       (commands that a state machine schedules for later) and the repair of lost data.
  *   <li>Heartbeat <em>rounds</em> and <em>leases</em>, which the leader uses to serve reads (thesis
  *       §6.4). A round is a set of heartbeats with the same number, and a lease is a follower's
  *       promise not to vote for a limited time.

@@ -17,10 +17,10 @@ import java.util.List;
  *     nodes answer slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout the maximum time that a node which is shutting down takes to answer the
  *     requests that it has already received
- * @param maxPending the maximum number of requests in flight. The limit applies separately to
- *     requests to other nodes and to requests from other nodes
- * @param acceptNewcomers whether unknown nodes may send requests and may announce the peers (group
- *     members) that they run. A node is unknown if no {@link PeerLocator} lists its address
+ * @param maxPending the maximum number of requests of one kind in flight. For example, requests to
+ *     other nodes and requests from other nodes are counted separately
+ * @param acceptNewcomers whether nodes that no {@link PeerLocator} lists may send requests to any
+ *     group or service, and may announce the peers (group members) that they run
  */
 public record NodeSettings(
     Duration pingInterval,
@@ -31,9 +31,9 @@ public record NodeSettings(
     boolean acceptNewcomers) {
   /**
    * How long a heartbeat or a heartbeat reply may be delayed, so that it can share one message with
-   * the heartbeats and replies that other Raft groups send to the same node. The value is one tick
-   * of Pekko's scheduler. Because both a heartbeat and its reply may be delayed, a leader may
-   * receive the reply up to twice this time later.
+   * the heartbeats and replies that other Raft groups send to the same node. The value is the
+   * default tick duration of Pekko's scheduler. Because both a heartbeat and its reply may be
+   * delayed, a leader may receive the reply up to twice this time later.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 

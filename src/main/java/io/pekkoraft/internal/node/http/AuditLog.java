@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the admin requests that ask for a change, a backup or an export, including requests that are
- * rejected. The name of the logger is {@code io.pekkoraft.audit}. Each request produces two lines
- * with the same request number: the first has the sender and the request, and the second has the
- * response status.
+ * Logs the admin requests that ask for a change, a backup or an export, including requests that
+ * {@link AdminGuard} rejects. The name of the logger is {@code io.pekkoraft.audit}. Each request
+ * produces two lines with the same request number: the first has the sender and the request, and
+ * the second has the response status.
  */
 final class AuditLog extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");

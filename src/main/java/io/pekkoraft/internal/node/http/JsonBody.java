@@ -24,10 +24,10 @@ import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Parses the JSON body of an admin request into a record. Parsing is strict: unknown fields, nulls,
- * duplicates and values of the wrong type are rejected, because the request could otherwise do
- * something that its sender did not intend. For example, a misspelled optional field causes status
- * 400 instead of being ignored.
+ * Parses the JSON body of an admin request into a record. Parsing is strict: unknown fields,
+ * duplicate fields, values of the wrong type and nulls in top-level fields are rejected, because
+ * the request could otherwise do something that its sender did not intend. For example, a
+ * misspelled optional field causes status 400 instead of being ignored.
  *
  * <p>An empty body is read as an object without fields, and a missing field of type {@code
  * SortedSet} is read as an empty set.

@@ -27,7 +27,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 @InternalApi
 public final class NodeRoutes extends AllDirectives {
-  /** The maximum size of a request body. */
+  /**
+   * The maximum size of a request body. The route {@code /raft/archive/undelete} is exempt, and has
+   * a larger limit.
+   */
   public static final long MAX_BODY_BYTES = JsonBody.MAX_BYTES;
 
   /**

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wraps a route so that each of its exceptions, rejections and request timeouts produces an {@link
- * HttpProblem} response. Clients therefore receive all errors in one JSON format. An unexpected
+ * HttpProblem} response. Clients therefore receive these errors in one JSON format. An unexpected
  * exception is logged, and the client receives status 500 without the exception's message.
  */
 final class ProblemHandler extends AllDirectives {

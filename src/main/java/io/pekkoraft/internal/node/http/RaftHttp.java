@@ -24,8 +24,8 @@ import scala.concurrent.duration.FiniteDuration;
 /**
  * Starts a Pekko HTTP server for a route, and adds what the library's routes rely on: the check of
  * the admin token (a shared secret that admin requests must present), protection against requests
- * from foreign web pages, a body size limit, and optional TLS. The server sends every error as an
- * {@link HttpProblem}.
+ * from foreign web pages, a body size limit, and optional TLS. The server sends exceptions,
+ * rejections and request timeouts as an {@link HttpProblem}.
  */
 public final class RaftHttp {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);

@@ -50,7 +50,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   GET  /raft/members      returns the members of the group and the version of the configuration
  *   POST /raft/members      changes the members
  *   POST /raft/transfer     transfers leadership
- *   POST /raft/snapshot     makes one or all peers take a snapshot
+ *   POST /raft/snapshot     makes one peer, or all peers that respond, take a snapshot
  *   POST /raft/skip-entry   makes all peers skip a command that none of them can apply
  * </pre>
  *

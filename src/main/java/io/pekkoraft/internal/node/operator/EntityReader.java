@@ -35,8 +35,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Reads the events, snapshots and durable states of entities directly from the event store (the
  * replicated journal), for inspection by an operator. The admin HTTP routes and {@code
- * StoredEntities} use this class. It works on any node, and reads one namespace, which is the set
- * of persistence ids and tags of one tenant.
+ * StoredEntities} use this class. It works on any node that runs with the replicated journal, and
+ * reads one namespace, which is the set of persistence ids and tags of one tenant.
  *
  * <p>No event handler runs, so an entity does not have to be started. Only {@link #deserialize}
  * needs the entity's classes on the class path. This class is thread-safe. The returned stages

@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Shows and controls the placement, which is the assignment of the replicas of Raft groups to
  * cluster nodes. These groups include those of the event store (the replicated journal). The admin
- * HTTP routes use this class. It works on any node, and is thread-safe.
+ * HTTP routes use this class. It works on any node of the cluster, and is thread-safe.
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
  * this class only to intervene, for example to empty a node before removing it. A node counts as
@@ -98,7 +98,8 @@ public final class PlacementAdmin {
    * @return a stage that completes when the number is stored. It fails with an {@link
    *     IllegalArgumentException}, and nothing is changed, if the number is out of range. A number
    *     that differs from the current number is also rejected if fewer than {@code replicas} nodes
-   *     with a data directory are up and not draining, or if a group has no reachable quorum
+   *     with a data directory (the directory in which a node stores its replicas) are up and not
+   *     draining, or if a group has no reachable quorum
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return operations.setReplicas(replicas);

@@ -99,8 +99,9 @@ public final class AdminJson {
   }
 
   /**
-   * Returns the name of an enum constant as it appears in JSON and in the tables of the
-   * command-line tool, such as {@code under-replicated} for {@code UNDER_REPLICATED}.
+   * Returns the name of an enum constant as a lowercase word, such as {@code under-replicated} for
+   * {@code UNDER_REPLICATED}. The command-line tool prints this form in its tables. The JSON uses
+   * it for the enums that {@code Words} lists.
    */
   public static String word(Enum<?> state) {
     return RecordJson.word(state);

@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
  * @param lastBackup the last complete backup, as returned by {@code Backups.last}
  * @param archive the status of the archive (the continuous backup), as returned by {@code
  *     Backups.archive}
- * @param problems everything that is wrong. The problems of nodes come before the problems of
+ * @param problems the problems that were found. The problems of nodes come before the problems of
  *     groups and peers that they may cause. The list is not sorted by severity. A problem that a
  *     peer has in several groups is listed once. A peer's problem is omitted if a problem of its
  *     node explains it

@@ -40,7 +40,7 @@ public interface ErasureApi {
     ERASING,
     /**
      * The node is not working on this request, for example because it is down or has restarted.
-     * Even without a request, a running node erases deleted data within the time {@code
+     * Even without a request, a running node normally erases deleted data within the time {@code
      * pekko-raft.event-store.erase-within}.
      */
     ABSENT
@@ -74,12 +74,12 @@ public interface ErasureApi {
    * The progress of a requested erasure in the whole cluster.
    *
    * <p>If the cluster has an archive (a continuous backup), the erasure is recorded there once no
-   * node is {@link State#ERASING}. A standby cluster that reads the archive then erases its files
-   * too.
+   * node is {@link State#ERASING}. A standby (a copy of the cluster's data that is kept up to date
+   * from the archive) then erases its files too.
    *
-   * @param nodes one entry for each data directory in the cluster. An additional entry named {@code
-   *     archive} is present if the attempt to record the erasure in the archive has failed or timed
-   *     out
+   * @param nodes one entry for each data directory (the directory in which a node stores its data)
+   *     in the cluster. An additional entry named {@code archive} is present if the attempt to
+   *     record the erasure in the archive has failed or timed out
    */
   record ErasureReport(List<NodeProgress> nodes) {
     /** Returns the nodes that are still working on the erasure. */

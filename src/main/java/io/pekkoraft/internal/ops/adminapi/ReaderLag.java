@@ -2,8 +2,8 @@ package io.pekkoraft.internal.ops.adminapi;
 
 /**
  * Shows how far behind a set of running persistence queries is. One record covers the queries on
- * one node that read the same events, such as the query of a projection. It is part of a {@link
- * ClusterStatus}.
+ * one node that have the same description. The queries of projections are included. The record is
+ * part of a {@link ClusterStatus}.
  *
  * @param query a description of what the queries read, such as {@code events by type Order}.
  *     Queries by persistence id or by tag are combined under the name of their kind, such as {@code

@@ -36,10 +36,10 @@ import org.apache.pekko.Done;
  * pekko-raft ctl erase}. Without a request, each node erases on its own schedule, which can take
  * days.
  *
- * <p>This class forwards the request to the {@link NodeErasure} of each node that has a data
- * directory, and collects the progress of those nodes. Any node can be asked for the progress. A
- * node is <em>down</em> if it is unreachable, and <em>lost</em> if the cluster has given up on it
- * and re-creates its replicas on other nodes. In both cases, the node is reported as not erased,
+ * <p>This class forwards the request to the {@link NodeErasure} of each node that stores data, and
+ * collects the progress of those nodes. Any node can be asked for the progress. A node is
+ * <em>down</em> if it is unreachable, and <em>lost</em> if the cluster has given up on it and
+ * re-creates its replicas on other nodes. In both cases, the node is reported as not erased,
  * because its disk may still contain the data.
  *
  * <p>The <em>archive</em> is the cluster's continuous backup, and a <em>standby</em> is a copy of

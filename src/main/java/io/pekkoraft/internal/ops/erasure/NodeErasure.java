@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.Extension;
  * pekko-raft.event-store.erase-within}, as the GDPR's right to erasure requires.
  *
  * <p>Deleting an event only hides it from readers. Its bytes remain in the Raft log and in
- * RocksDB's files until these happen to be rewritten, which never happens in an idle store.
+ * RocksDB's files until these happen to be rewritten, which may never happen in an idle store.
  * Rewriting the files after each deletion would be too expensive. Each replica therefore durably
  * records the time of its oldest deletion that has not been erased yet. A single {@link
  * ErasurePass} later rewrites the files for all deletions since that time. {@link ErasureJob}

@@ -67,10 +67,7 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
     }
   }
 
-  /**
-   * Returns a sentence for the operator that describes what the erasure is waiting for, and for how
-   * long it will wait.
-   */
+  /** Returns a sentence for the operator that describes what the erasure is waiting for. */
   String activity(Patience patience) {
     var group = replica.group();
     var purpose = manifest().map(Checkpoint::purpose);

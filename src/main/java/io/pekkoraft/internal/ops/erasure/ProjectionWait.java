@@ -209,10 +209,10 @@ final class ProjectionWait {
   }
 
   /**
-   * Returns a sentence for the operator, followed by a space, if the projection cannot catch up
-   * without intervention. Otherwise returns the empty string. Intervention is needed if the
-   * projection is paused, or if one of its instances was rejected: the instance may not start,
-   * because events that it has yet to read have been swept.
+   * Returns a sentence for the operator, followed by a space, if the projection's stored state
+   * shows that it cannot catch up without intervention. Otherwise returns the empty string. The
+   * state shows this if the projection is paused, or if one of its instances was rejected: the
+   * instance may not start, because events that it has yet to read have been swept.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

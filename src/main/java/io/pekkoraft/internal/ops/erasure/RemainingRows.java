@@ -79,7 +79,7 @@ final class RemainingRows {
 
   /**
    * Looks for the first view that may still contain rows of the deleted data. Returns a message for
-   * the operator with the reason and the remedies, or empty if no view can contain such rows.
+   * the operator with the reason and the remedies, or empty if the check finds no such view.
    */
   CompletionStage<Optional<String>> find(EventClient client, List<ProjectionState> projections) {
     var builds =

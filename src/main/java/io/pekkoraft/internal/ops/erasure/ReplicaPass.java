@@ -38,8 +38,8 @@ final class ReplicaPass {
 
   /**
    * The states of the erasure of one replica, in the order in which they run. The text of each
-   * state completes the sentence "It waits for" in the status for the operator, with the group's
-   * name in place of {@code %s}.
+   * state names what the pass waits for in the status for the operator, with the group's name in
+   * place of {@code %s}.
    */
   private enum State {
     RECEIVING_COPY("a copy of %s from another node"),
@@ -128,7 +128,7 @@ final class ReplicaPass {
 
   /**
    * Returns true if the last step has failed, for example because the replica's database cannot be
-   * opened.
+   * opened. The result also stays true during the pause that follows a storage failure.
    */
   boolean isFailing() {
     return failure.isPresent();

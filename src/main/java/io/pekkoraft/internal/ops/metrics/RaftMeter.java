@@ -13,9 +13,13 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters that the library registers with Micrometer, with their names, units and descriptions.
- * In Prometheus, names have underscores instead of dots, counters end in {@code _total}, and timers
- * are histograms in seconds.
+ * The library's own Micrometer meters, with their names, units and descriptions. In Prometheus,
+ * names have underscores instead of dots, counters end in {@code _total}, and timers are histograms
+ * in seconds.
+ *
+ * <p>In the descriptions, a <em>view</em> is a read model that is kept in the event store and
+ * filled by a projection. The <em>timers</em> of a state machine are the replicated timers that it
+ * has started.
  */
 public enum RaftMeter {
   COMMANDS("commands", "Commands and session requests that a leader has appended to its log."),
@@ -35,7 +39,8 @@ public enum RaftMeter {
   NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
   /**
    * Counts how often a peer has rejected a subscriber's request, because the peer no longer had the
-   * requested notifications.
+   * requested notifications. A notification contains the values that a state machine has sent to
+   * its subscribers while it applied one command.
    */
   NOTIFICATION_GAPS(
       "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
@@ -187,7 +192,7 @@ public enum RaftMeter {
   /**
    * If a replica's database differs from the majority, the node replaces it with the majority's
    * data. It keeps the old files for inspection until {@code ctl release-outvoted} or an erasure
-   * deletes them.
+   * (the removal of deleted data from the node's files) releases them for deletion.
    */
   SCRUB_OUTVOTED(
       "scrub.outvoted",

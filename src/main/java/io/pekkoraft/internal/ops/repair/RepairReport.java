@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The result of a repair. A repair either deletes the data that a {@link CleanupScope} describes,
  * or replaces an event. The report of a preview lists what the repair would change. Otherwise the
- * report lists what the repair has changed.
+ * report lists what the repair has changed, and the changes that it has rejected or not made.
  *
  * @param changes one entry for each persistence id that has anything to change
  * @param notes information for the operator, for example that old data remains in running actors,

@@ -47,7 +47,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Collects one {@link ClusterStatus}. It queries the peers of all Raft groups, all reachable nodes,
  * and the placement (the component that assigns replicas to the data directories of nodes), and
- * combines the responses. {@link ClusterMonitor} creates a new collector for each collection.
+ * combines the responses. A data directory holds the data that a node stores, and has an id of its
+ * own. {@link ClusterMonitor} creates a new collector for each collection.
  *
  * <p>Requests to peers and nodes time out after 2 seconds, so a status is produced even if some
  * nodes do not respond. {@link GroupRules} derives the state of each group, and {@link

@@ -66,7 +66,8 @@ public interface ProjectionApi {
       String instance, Optional<Long> after, Optional<Instant> from, boolean force) {}
 
   /**
-   * The response that lists the events that a projection has skipped.
+   * The response that lists the events that a projection has skipped (passed without processing
+   * them).
    *
    * @param count the total number of skipped events, including those that did not fit into the
    *     size-limited list

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 
 /**
  * Computes the {@link ProjectionStatus} of a projection for {@link ProjectionMonitor}. It combines
- * the state in the event store (offsets, pauses and skipped events) with the reports of the nodes
- * about running and failing instances.
+ * the state in the event store (offsets, pauses, and the events that the projection has skipped
+ * instead of processing them) with the reports of the nodes about running and failing instances.
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
  * since a rebuild started. A rebuild processes all events again. While a view (a set of tables that

@@ -194,9 +194,9 @@ public final class ProjectionMonitor {
   }
 
   /**
-   * Collects the instance reports of all nodes. Nodes without a data directory hold no replicas,
-   * and are not connected to each other. Such a node therefore asks another node to collect the
-   * reports on its behalf.
+   * Collects the instance reports of all nodes. Nodes without a data directory (local storage for
+   * Raft groups) hold no replicas, and are not connected to each other. Such a node therefore asks
+   * another node to collect the reports on its behalf.
    */
   private CompletionStage<InstanceReports> askNodes() {
     if (placement.node().isEmpty()) {

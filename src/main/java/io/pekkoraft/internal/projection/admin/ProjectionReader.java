@@ -24,7 +24,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * class.
  *
  * <p>A returned stage fails with a {@link NoSuchElementException} if the projection, view or table
- * does not exist. This class is thread-safe.
+ * is known not to exist. This class is thread-safe.
  */
 public final class ProjectionReader {
   /** The maximum number of rows that can be requested in one call of {@link #rows}. */

@@ -95,8 +95,8 @@ public record ProjectionSkips(
   /**
    * Orders an instance to skip the event at an offset. The returned stage completes when the
    * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
-   * is not failing on that event and has not skipped it earlier, or if the instance does not skip
-   * the event within the timeout.
+   * is not failing on that event and the event is not listed as skipped, or if the instance does
+   * not skip the event within the timeout.
    *
    * @param key the key of the instance's {@code ProjectionId}
    */
@@ -143,8 +143,8 @@ public record ProjectionSkips(
   }
 
   /**
-   * Succeeds if the event has already been skipped, and fails otherwise. This allows an operator to
-   * repeat a successful skip command without an error.
+   * Succeeds if the event is already in the stored list of skipped events, and fails otherwise.
+   * This allows an operator to repeat a successful skip command without an error.
    */
   private CompletionStage<Done> requireSkipped(
       ProjectionState state, ProjectionStatus status, String key, String offset) {

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * An entry in the list of skips that is shown to operators. It describes either an event that a
- * projection has passed over without processing it, or a manual change of an instance's offset.
+ * projection has passed over without processing it, or an explicit move of an instance's offset.
  *
  * @param instance the key of the instance's {@code ProjectionId}
  * @param offset the offset of the event, as text. For {@link Reason#MOVED}, the new offset of the
@@ -41,7 +41,10 @@ public record SkippedEvent(
      * skip-unreadable}, which names the events that queries may skip in that case.
      */
     SETTING,
-    /** The offset was set manually, which may have skipped or repeated any number of events. */
+    /**
+     * The offset was set manually or to the initial offset that the application has specified,
+     * which may have skipped or repeated any number of events.
+     */
     MOVED
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Lets operators inspect projections and views (the read models that projections keep in the event
  * store). {@code ProjectionMonitor} collects the status and the problems of all projections. {@code
- * ProjectionReader} reads the rows of a view and the events that a projection has skipped, even on
- * a node that does not have the application's classes.
+ * ProjectionReader} reads the rows of a view and the events that a projection has skipped (passed
+ * without processing them), even on a node that does not have the application's classes.
  *
  * <p>The public {@code ProjectionAdmin}, the HTTP routes and the metrics use this package. It needs
  * no optional dependency.

@@ -28,8 +28,8 @@ import org.apache.pekko.Done;
  * offsets and rows of a projection since it was created or since a rebuild started.
  *
  * <p>The header record of a projection names at most two builds: the served build, which readers
- * use, and a build with a higher number that a rebuild is filling. All other keys of the projection
- * contain their build number. A single write of the header can therefore switch readers to the
+ * use, and a build with a higher number that a rebuild is filling. The keys that belong to a build
+ * contain its build number. A single write of the header can therefore switch readers to the
  * rebuilt view (the tables that the projection fills), or hide any number of rows when the
  * projection is dropped. The keys of discarded builds are deleted afterwards by the <em>sweep</em>,
  * which runs in the background, one batch at a time.

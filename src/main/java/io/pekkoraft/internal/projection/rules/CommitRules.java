@@ -89,7 +89,10 @@ final class CommitRules {
 
   private final Map<String, Integer> storedBytes = new LinkedHashMap<>();
 
-  /** The highest view version among the stored rows that the request has read or changes. */
+  /**
+   * The highest view version among the stored rows that have been looked up to validate the
+   * request.
+   */
   private int highestVersion;
 
   /**

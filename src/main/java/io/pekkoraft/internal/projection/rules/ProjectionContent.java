@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 
 /**
  * Reads the states, view rows and skipped events of the projections that one Raft group of the
- * event store holds, in order to export them. A view is a set of tables that a projection fills.
- * {@link GroupContent} does the same for the entities.
+ * event store holds, in order to export them. A view is a set of tables that a projection fills. A
+ * skipped event is one that it has deliberately not processed. {@link GroupContent} does the same
+ * for the entities.
  */
 public record ProjectionContent(ReadHandle handle) {
   /**

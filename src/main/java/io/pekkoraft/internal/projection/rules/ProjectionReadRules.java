@@ -22,9 +22,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Answers the read requests for a projection's state, its skipped events and the rows of its view
- * (the tables that the projection fills). The data comes from the given build, which is one set of
- * the projection's offsets and rows: see {@link StoredBuild}.
+ * Answers the read requests for a projection's state, its skipped events (those that it has
+ * deliberately not processed) and the rows of its view (the tables that the projection fills). The
+ * data comes from the given build, which is one set of the projection's offsets and rows: see
+ * {@link StoredBuild}.
  */
 record ProjectionReadRules(StoredBuild build) implements ProjectionRequestHandler.OfRead {
   @Override

@@ -34,8 +34,9 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * The entry point through which the writer of an event group (the actor that validates requests on
- * the group's leader) handles projection requests.
+ * The entry point through which the writer of an event group handles projection requests. An event
+ * group is a Raft group of the event store, and its writer is the actor that validates requests on
+ * the group's leader.
  *
  * <p>This class selects the build that a request names, and passes the request to the rules class
  * that is responsible for it. A <em>build</em> consists of the offsets and rows of a projection

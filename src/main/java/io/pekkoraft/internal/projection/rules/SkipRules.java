@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Maintains the list of envelopes that a projection has skipped in one build, that is, since the
- * projection was created or a rebuild started. The size of the list is limited, and further skips
- * are only counted. These rules also store <em>skip orders</em>. With a skip order, an operator
- * allows an instance (the part of a projection that has one {@code ProjectionId}) to skip a failing
- * envelope.
+ * Maintains the list of envelopes that a projection has skipped (deliberately not processed) in one
+ * build, that is, since the projection was created or a rebuild started. The size of the list is
+ * limited, and further skips are only counted. These rules also store <em>skip orders</em>. With a
+ * skip order, an operator allows an instance (the part of a projection that has one {@code
+ * ProjectionId}) to skip a failing envelope.
  */
 record SkipRules(ProjectionKeys keys, ReadHandle store) {
   SkipSummary summary() {

@@ -176,8 +176,8 @@ final class StoredBuild {
 
   /**
    * Returns true if an instance is paused, either individually or as part of the whole projection.
-   * This is checked each time an instance writes to a view, so the method reads the instance's
-   * record instead of the whole state.
+   * This is checked each time an instance commits changes to a view, so the method reads the
+   * instance's record instead of the whole state.
    */
   boolean isPaused(String instance) {
     var key = Optional.of(instance);

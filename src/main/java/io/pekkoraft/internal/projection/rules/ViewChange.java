@@ -95,7 +95,8 @@ final class ViewChange {
    * fits into one batch, and otherwise as a large change. If the change is too large even for that,
    * the decision writes nothing and its result is false.
    *
-   * @param offsets the mutations that store the commit's offsets and skipped events
+   * @param offsets the mutations that store the commit's offsets and its skipped events (those that
+   *     the projection has deliberately not processed)
    * @param afterCommit the {@link FollowUp} that makes the writer start applying the pieces once a
    *     large change is committed
    */

@@ -117,8 +117,8 @@ final class DroppedEntries {
 
   /**
    * Returns a stage that completes when this class has finished its latest write of the offset.
-   * Each commit of the run waits for the stage, because a commit must name the current revision of
-   * the stored offset, which every write of the offset increments.
+   * Each commit of processed envelopes waits for the stage, because a commit must name the current
+   * revision of the stored offset, which every write of the offset increments.
    */
   CompletionStage<?> saved() {
     return saved.get();

@@ -261,8 +261,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   }
 
   /**
-   * Returns the creation time of the oldest pending envelope, or empty if no envelope is pending or
-   * the source does not provide that time.
+   * Returns the creation time of the oldest pending envelope that is tracked individually (see
+   * {@link #MAX_PENDING}), or empty if there is none or the source does not provide that time.
    */
   Optional<Instant> pendingSince() {
     return Optional.ofNullable(pending.peek())

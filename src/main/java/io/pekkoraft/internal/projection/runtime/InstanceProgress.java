@@ -66,7 +66,7 @@ final class InstanceProgress {
 
   /**
    * The number of failures since the last commit or call of {@link #forgetFailures}. It counts each
-   * failed run, and each failure on an envelope that was then retried or skipped.
+   * failed run, and each reported failure on an envelope that was then retried or skipped.
    */
   private int failures;
 

@@ -189,8 +189,9 @@ final class KnownOffsets {
    * Records the offset of an envelope from a source that has partitions.
    *
    * @return true if the envelope is new, and false if it is a redelivery that must be dropped
-   * @throws IllegalStateException if the envelope is neither clearly new nor clearly a redelivery,
-   *     because its offset has advanced in one partition and moved backwards in another
+   * @throws IllegalStateException if envelopes must not be processed more than once, and this
+   *     envelope is neither clearly new nor clearly a redelivery, because its offset has advanced
+   *     in one partition and moved backwards in another
    */
   synchronized boolean receive(MergeableOffset<?> offset, Object envelope) {
     var entries = entriesOf(offset);
@@ -234,8 +235,9 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns true if the source has jumped over this offset earlier in the run. The envelope has
-   * then arrived out of order and is not a redelivery, so dropping it would lose it.
+   * Returns true if the source has jumped over this offset earlier in the run, in a jump that
+   * {@link #jumps} still contains. The envelope has then arrived out of order and is not a
+   * redelivery, so dropping it would lose it.
    */
   synchronized boolean wasOvertaken(MergeableOffset<?> offset) {
     for (var entry : entriesOf(offset).entrySet()) {

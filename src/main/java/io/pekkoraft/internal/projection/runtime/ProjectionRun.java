@@ -654,7 +654,7 @@ final class ProjectionRun<O, E> {
 
   /**
    * Returns a stage that completes when the run may commit. Callbacks on the stage run on the run's
-   * executor. No row or offset may change before two other writes have completed:
+   * executor. A commit of envelopes must wait for two other writes:
    *
    * <ul>
    *   <li>The write that records the feeds of the source. The store rejects feeds that would make a

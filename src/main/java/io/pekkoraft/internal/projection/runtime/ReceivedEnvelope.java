@@ -23,7 +23,8 @@ import org.apache.pekko.projection.ProjectionContext;
  *     would deliver the part again
  * @param partOf the offset of the whole event, if this envelope is known to be a part without an
  *     offset of its own. It identifies the event, which the shared offset cannot do
- * @param bytes the approximate size of the envelope, or 0 if it does not come from this event store
+ * @param bytes an estimate of the envelope's size: the bytes that this event store's queries have
+ *     delivered to the source since the previous envelope, which may be 0
  * @param entry the stored event or durable state from which the envelope was created, if it is
  *     known
  */

@@ -63,9 +63,9 @@ record RecoveryRule(int retries, Duration delay, boolean skips) {
   }
 
   /**
-   * Returns true if the envelope may be skipped after the given failure. A failure that the
-   * envelope did not cause, such as a full disk, does not allow a skip, because all following
-   * envelopes would fail and be skipped too.
+   * Returns true if the envelope may be skipped after the given failure. A failure that {@link
+   * #isFaultOfOthers} recognizes as unrelated to the envelope, such as a full disk in the event
+   * store, does not allow a skip, because all following envelopes would fail and be skipped too.
    */
   boolean skipsAfter(Throwable failure) {
     return skips && ExceptionCauses.of(failure).stream().noneMatch(RecoveryRule::isFaultOfOthers);

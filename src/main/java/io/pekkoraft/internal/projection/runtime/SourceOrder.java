@@ -89,8 +89,9 @@ final class SourceOrder {
   private final Guarantee guarantee;
 
   /**
-   * For each query in the source, the offset up to which the query has emitted all its results. A
-   * query is identified by its feeds, that is, by the tags or slice ranges that it reads.
+   * For each tracked query in the source (see {@link #opens}), the offset up to which the query has
+   * emitted all its results. A query is identified by its feeds, that is, by the tags or slice
+   * ranges that it reads.
    */
   private final Map<List<Feed>, Long> queryPositions = new HashMap<>();
 

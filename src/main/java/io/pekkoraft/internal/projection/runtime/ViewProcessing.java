@@ -36,10 +36,10 @@ import org.apache.pekko.stream.javadsl.Flow;
  * twice. With a single commit, a restarted instance continues exactly after the last envelope that
  * the view reflects.
  *
- * <p>The unit of work is a <em>step</em>, which is normally the handler call for one envelope. Each
- * transaction contains the steps that arrived while the previous transaction was in progress, so a
- * view that is far behind makes large commits. When the view has caught up, {@link CollectionDelay}
- * makes the envelopes arrive in batches.
+ * <p>The unit of work is a <em>step</em>, which is normally the handler call for one envelope. A
+ * transaction normally contains the steps that arrived while the previous transaction was in
+ * progress, so a view that is far behind makes large commits. When the view has caught up, {@link
+ * CollectionDelay} makes the envelopes arrive in batches.
  */
 public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /**

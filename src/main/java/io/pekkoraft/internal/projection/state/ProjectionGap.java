@@ -54,7 +54,7 @@ public record ProjectionGap(
 
   /**
    * An instance that was not allowed to start because of a gap, in a projection that fills a view.
-   * The application's reads of the view fail while such a record exists.
+   * The application's reads of the view fail while the build that readers see has such a record.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param feed the tag or slice range that the instance would have read, and that is therefore
@@ -71,8 +71,8 @@ public record ProjectionGap(
   }
 
   /**
-   * Returns the stored start of the tag or entity type to which the feed belongs, or empty if no
-   * start is stored.
+   * Returns the stored start of the tag or entity type to which the feed (what one query reads)
+   * belongs, or empty if no start is stored.
    */
   public Optional<Long> startOf(Feed feed) {
     var source = feed.inAllSlices();

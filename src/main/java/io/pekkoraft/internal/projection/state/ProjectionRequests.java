@@ -740,10 +740,10 @@ public final class ProjectionRequests {
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
    * an offset that marks the current point in the store's order of writes. The build ignores every
-   * entity that an operator has deleted or erased before that point, so the missing events of such
-   * an entity do not count as a gap (see {@link SourceStarts}). The request does nothing if that
-   * tag or entity type already has a start, if the build has already read from it, or if the build
-   * has been discarded.
+   * entity that an operator has deleted, or erased (also removed from the nodes' files), before
+   * that point, so the missing events of such an entity do not count as a gap (see {@link
+   * SourceStarts}). The request does nothing if that tag or entity type already has a start, if the
+   * build has already read from it, or if the build has been discarded.
    *
    * <p>Two tags can have different starts. If an entity has events under both tags and was deleted
    * between the two starts, the build receives only some of its events, which is a gap. Before it

@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Everything that the event store keeps for one projection, except the rows of its view (the read
- * model that the projection fills). A projection is identified by its name, and has one instance
- * for each key of its {@code ProjectionId}s.
+ * The state that the event store keeps for one projection. It does not include the rows of its view
+ * (the read model that the projection fills), nor the list of its skipped envelopes. A projection
+ * is identified by its name, and has one instance for each key of its {@code ProjectionId}s.
  *
  * <p>The offsets and rows of a projection belong to a <em>build</em>, which starts when the
  * projection is created or rebuilt. Readers see the <em>served</em> build. The rebuild of a view
@@ -312,7 +312,8 @@ public record ProjectionState(
    *     instance until its next restart. The value is 0 if the offset was set manually. It is
    *     {@link SliceHandover#RUN} if the store itself wrote the offset, for example when it moved
    *     slices between instances
-   * @param value the serialized offset, or empty before the first envelope
+   * @param value the serialized offset, or empty if there is none, for example because it was
+   *     cleared
    */
   public record StoredOffset(
       String key, boolean isOfPartition, long revision, long run, Optional<Payload> value) {

@@ -26,8 +26,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 /**
  * An in-memory implementation of a view (a read model in the event store), for unit tests of the
  * projection handler that fills the view. The public class {@code InMemoryTables} delegates to it.
- * Its requests are processed by the same rules as in the real event store, but on a sorted map, so
- * only Raft and the disk are left out.
+ * Its requests are processed by the same rules as in the real event store, but on a sorted map,
+ * without Raft or a disk.
  */
 public final class MemoryView<R> {
   /**

@@ -29,9 +29,10 @@ import scala.collection.immutable.Map$;
  * other sources that a projection may read.
  *
  * <p>A record of the move is stored atomically with the new offset. The record is added to the
- * projection's list of skipped envelopes. If the projection has a view (a read model in the event
- * store), the projection's status then reports the view as <em>incomplete</em>, because the view
- * may have missed or repeated events.
+ * projection's list of skipped envelopes, which shows operators what the projection has passed
+ * without processing it. If the projection has a view (a read model in the event store), the
+ * projection's status then reports the view as <em>incomplete</em>, because the view may have
+ * missed or repeated events.
  *
  * @param state the state of the projection on which the move is based. The move fails if the offset
  *     has changed since this state was read

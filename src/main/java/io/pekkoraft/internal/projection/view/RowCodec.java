@@ -192,7 +192,7 @@ final class RowCodec<R> {
    * the deserialized row. {@link #encode} does the same, so that both methods produce the same keys
    * even if the serializer rounds a value. If the keys for an index cannot be computed, the result
    * instead contains a special {@linkplain RowKeys#failureKeyOf failure key}, which marks that
-   * index as failed.
+   * index as failed. A serializer timeout or an {@code OutOfMemoryError} is thrown instead.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

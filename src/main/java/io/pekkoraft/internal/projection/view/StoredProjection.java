@@ -100,8 +100,8 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   /**
    * Reads the next page of a query from the build that the view currently serves to readers. The
    * stage fails with an {@link IllegalStateException} if rows could be missing from the result, for
-   * example because the queried index is incomplete or the view was dropped after the previous
-   * page.
+   * example because the queried index does not contain all rows yet or the view was dropped after
+   * the previous page.
    */
   public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
     var scans = List.of(new Scan(cursor.range(), detail, limit));

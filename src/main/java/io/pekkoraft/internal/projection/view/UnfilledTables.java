@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * misspelled name. The read must not fail, because on a first deployment the reader may simply
  * start before the projection.
  *
- * <p>Each table is reported once per actor system. This class is thread-safe.
+ * <p>Each table is reported at most once per actor system. This class is thread-safe.
  */
 final class UnfilledTables implements Extension {
   private static final ExtensionKey<UnfilledTables> ID =

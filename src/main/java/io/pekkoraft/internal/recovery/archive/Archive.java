@@ -112,7 +112,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /**
    * Reads the marker object of the archive generation with the given number. Returns empty if the
-   * marker is missing or corrupt.
+   * marker is missing or does not contain a well-formed ID.
    */
   Optional<ArchiveGeneration> generation(int number) {
     return store

@@ -299,7 +299,7 @@ public final class ArchiveNode {
 
   /**
    * Reads this node's record of the last archive segment that it has seen. A node without a data
-   * directory keeps the record in memory only.
+   * directory (the directory in which a node stores its data) keeps the record in memory only.
    */
   private LastSeenSegment readLastSeen(Placement placement) {
     var location = archive.store().absoluteLocation();

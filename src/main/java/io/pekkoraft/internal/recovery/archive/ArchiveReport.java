@@ -6,17 +6,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node's view of the archive (the continuous backup). Every node runs an {@link Archiver},
- * which exchanges these reports in each of its periodic rounds. However, only one node uploads
- * segments (objects with the newest writes), and <em>the archiver</em> means that node. The
- * archiver needs the reports for the {@link OwnershipCheck}, which verifies that the archive
- * belongs to this cluster. The other nodes learn from the reports which segment is the newest. They
- * read that segment and record that they have seen it, as evidence for later ownership checks.
+ * What one node knows about the archive (the continuous backup). Every node on which the archive is
+ * enabled runs an {@link Archiver}, which exchanges these reports in each of its periodic rounds.
+ * However, only one node uploads segments (objects with the newest writes), and <em>the
+ * archiver</em> means that node. The archiver needs the reports for the {@link OwnershipCheck},
+ * which verifies that the archive belongs to this cluster. The other nodes learn from the reports
+ * which segment is the newest. They read that segment's table of contents and record that they have
+ * seen the segment, as evidence for later ownership checks.
  *
  * @param location the archive location that the reporting node is configured to use
  * @param lastSeen the newest segment that the node has read at that location
- * @param identityMatch whether the node's name and data directory path are still the same as when
- *     it read that segment. A change suggests that the node runs on a cloned disk
+ * @param identityMatch whether the node's name and the path of its data directory (where it stores
+ *     its data) are still the same as when it read that segment. A change suggests that the node
+ *     runs on a cloned disk
  * @param archiverId the ID of the last {@link ArchiveGeneration} (a period in which one node is the
  *     archiver) that the node's current process has started
  * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Periodically reads the whole archive (the continuous backup), so that bit rot is found before a
- * restore needs the affected data. The archive consists of <em>base backups</em>, which are full
- * backups, and numbered <em>segments</em>, each a stored object that holds a few seconds of writes.
- * The other periodic checks are not enough: the {@link MissingObjectCheck} reads a segment only if
- * its size is suspicious, and a restore drill (a test restore) does not read the older base
- * backups.
+ * The <em>scrub</em> periodically verifies the archive (the continuous backup), so that bit rot is
+ * found before a restore needs the affected data. It reads the <em>base backups</em>, which are
+ * full backups, and the numbered <em>segments</em>, each a stored object that holds a few seconds
+ * of writes. The other periodic checks are not enough: the {@link MissingObjectCheck} reads a
+ * segment only if its size is suspicious, and a restore drill (a test restore) does not read the
+ * older base backups.
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments up to the next backup, in the same way as a

@@ -238,8 +238,9 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns the newest state that can be restored from a base backup. If the archive has a gap that
-   * no base backup follows yet, this is the state before the gap.
+   * Returns the newest state that can be restored from a base backup. If the archive has a gap (a
+   * place where writes are missing) that no base backup follows yet, this is the state before the
+   * gap.
    */
   public ArchivedState newest() {
     var plan = toNewest();

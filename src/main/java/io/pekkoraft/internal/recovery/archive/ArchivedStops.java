@@ -125,8 +125,8 @@ public record ArchivedStops(Archive archive) {
    * again.
    *
    * @param standby the ID of the standby that takes over
-   * @return true if {@code end} is still the valid final segment and will now remain so, and no
-   *     other standby was promoted first
+   * @return true if {@code end} is still the valid final segment and will now remain so, and this
+   *     standby has won any race with other standbys
    */
   public boolean promote(FinalSegment end, String standby) {
     if (!isStillTheEnd(end)) {
@@ -182,8 +182,9 @@ public record ArchivedStops(Archive archive) {
       if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
-        // While the promotion is recorded, no node of the former cluster accepts writes again, even
-        // if a `ctl open` that lost the race with the promotion has marked the stop as resumed.
+        // While the promotion is recorded, no node of the former cluster accepts writes again
+        // (unless it runs with archive.final-segment = off). That is true even if a `ctl open` that
+        // lost the race with the promotion has marked the stop as resumed.
         return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
@@ -207,7 +208,7 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Returns the promotion that is recorded in the archive, and whether it belongs to the given
-   * standby. Returns empty if no standby has taken over, or if the promotion is being revoked.
+   * standby. Returns empty if no promotion is recorded, or if the promotion is being revoked.
    */
   public Optional<Claim> claimOf(String standby) {
     return promotion()
@@ -336,8 +337,7 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Returns the ID of the promotion that is recorded in the archive, or empty if no standby has
-   * taken over.
+   * Returns the ID of the promotion that is recorded in the archive, or empty if none is recorded.
    */
   Optional<String> promotion() {
     return archive.store().get(PROMOTED).map(id -> new String(id, UTF_8));

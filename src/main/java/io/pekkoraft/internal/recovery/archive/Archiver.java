@@ -837,8 +837,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns true if this node has ever confirmed a segment at the configured location. This method
-   * may block to read the node's disk.
+   * Returns true if this node has confirmed a segment, possibly before a restart, and the last such
+   * segment was at the configured location. This method may block to read the node's disk.
    */
   boolean hasSeenSegment() {
     return Optional.ofNullable(lastSeen).orElseGet(readLastSeen).segmentId().isPresent();

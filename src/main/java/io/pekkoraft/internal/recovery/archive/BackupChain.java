@@ -3,9 +3,9 @@ package io.pekkoraft.internal.recovery.archive;
 import java.util.Optional;
 
 /**
- * A base backup (a full backup in the archive) together with the unbroken sequence of archive
- * segments after it, which contain the subsequent writes. A chain describes everything that can be
- * restored from that base backup.
+ * A base backup (a full backup) in the archive (the cluster's continuous backup), together with the
+ * unbroken sequence of archive segments after it, which contain the subsequent writes. A chain
+ * describes everything that can be restored from that base backup.
  *
  * <p>For example, suppose that base backups were completed at segments 10 and 500. If the archive
  * ends at segment 900, their chains cover segments 10 to 900 and 500 to 900. If segment 300 is then

@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The entry in the {@link ArchiveCatalog} for a base backup. A base backup is a full backup from
- * which a restore starts before it applies the later writes from the archive's segments. A segment
- * is a numbered object that holds a few seconds of writes, and starts with the catalog (the
- * archive's table of contents) as of that segment. The entry is added after the backup's files have
- * been uploaded and read back.
+ * The entry in the {@link ArchiveCatalog} for a base backup in the archive (the cluster's
+ * continuous backup). A base backup is a full backup from which a restore starts before it applies
+ * the later writes from the archive's segments. A segment is a numbered object that holds a few
+ * seconds of writes, and starts with the catalog (the archive's table of contents) as of that
+ * segment. The entry is added after the backup's files have been uploaded and read back.
  *
  * <p>For example, a backup starts after segment 41 and contains writes up to offset 7000. Its
  * upload finishes after segment 160, so segment 161 is the first segment whose catalog lists the

@@ -12,16 +12,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The background task that decides when a new base backup (a full backup in the archive) is due,
- * and then starts a {@link BaseUpload}. A new base backup shortens a restore and lets older data
- * expire, but it uploads the whole event store. For example, daily backups of a store that grows by
- * 1% per day would upload a hundred times the volume of its writes.
+ * The background task that decides when a new base backup (a full backup) is due in the archive
+ * (the cluster's continuous backup), and then starts a {@link BaseUpload}. A new base backup
+ * shortens a restore and lets older data expire, but it uploads the whole event store. For example,
+ * daily backups of a store that grows by 1% per day would upload a hundred times the volume of its
+ * writes.
  *
  * <p>A base backup is therefore due when the archive segments (the incremental uploads) since the
- * last backup add up to half of that backup's size, but at most once a day. A backup is due after
- * {@code archive.base-interval} at the latest. For example, after a backup of 10 GB, 2 GB of
- * segments per day trigger the next backup after 2.5 days. With 0.1 GB per day, the next backup
- * follows after the default interval of 7 days.
+ * last backup add up to half of that backup's size, but this rule applies at most once a day. A
+ * backup is due after {@code archive.base-interval} at the latest, even if that is less than a day.
+ * For example, after a backup of 10 GB, 2 GB of segments per day trigger the next backup after 2.5
+ * days. With 0.1 GB per day, the next backup follows after the default interval of 7 days.
  *
  * <p>A gap (a place at which writes are missing from the segments), a damaged object, a failed
  * restore drill (test restore), or an operator's request triggers a backup immediately. If the

@@ -222,7 +222,7 @@ public final class DurableWriteGate {
   /**
    * Loads the node's saved state, and closes the node for writes if it was closed before it
    * restarted. Call this method before the node's Raft peers start. A node without a data directory
-   * keeps its state in memory only. This method blocks.
+   * (the directory for its stored data) keeps its state in memory only. This method blocks.
    *
    * @throws UncheckedIOException if the saved state cannot be read
    */
@@ -286,8 +286,8 @@ public final class DurableWriteGate {
    * Opens or closes the node according to the stops and promotions in the archive, and returns when
    * the next check is due. This method blocks.
    *
-   * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
-   *     with writes) from the configured archive location
+   * @param hasUsedArchive returns true if this node has a record of reading a segment (an uploaded
+   *     object with writes) from the configured archive location
    */
   Next check(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     try {

@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 /**
  * A node's durable record of the last segment (an uploaded object with a range of writes) that the
  * node has read from the backup archive, together with the node's name and data directory path at
- * that time. The record is stored in the file {@code archive-mark} in the data directory.
+ * that time. The record is stored in the file {@code archive-mark} in the data directory, which
+ * holds the node's stored data.
  *
  * <p>The {@link OwnershipCheck}, which verifies that an archive belongs to this cluster, uses the
  * record to answer two questions that the archive's contents cannot answer:

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A job that triggers upload rounds of the {@link Archiver} until the backup archive contains all
  * writes that this node had applied when the job started. A node runs the job during its
- * coordinated shutdown, so that its last writes are not stored only in its data directory.
+ * coordinated shutdown, so that its last writes are not stored only on its local disk.
  */
 final class LastUpload implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);

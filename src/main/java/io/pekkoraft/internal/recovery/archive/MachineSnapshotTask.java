@@ -40,10 +40,10 @@ import java.util.function.Predicate;
  * set is uploaded without it. That group's snapshot is then <em>missing</em>. Runs are reported as
  * failed for as long as a snapshot is missing from the newest set.
  *
- * <p>A set contains snapshots only of the groups that have changed since their last upload. For
- * every other group, it refers to the earlier set that contains the snapshot. Otherwise, a small
- * group that changes all the time would make the archiver upload the snapshots of large, idle
- * groups again in every interval.
+ * <p>Except for the first set of an archive generation, a set normally contains snapshots only of
+ * the groups that have changed since their last upload. For every other group, it refers to the
+ * earlier set that contains the snapshot. Otherwise, a small group that changes all the time would
+ * make the archiver upload the snapshots of large, idle groups again in every interval.
  *
  * <p>Many later sets may thus depend on one old snapshot file. The job therefore verifies the
  * snapshots of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads

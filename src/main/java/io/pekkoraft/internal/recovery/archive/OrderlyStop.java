@@ -107,8 +107,9 @@ public final class OrderlyStop {
    * Creates the instance, and starts the job that periodically checks the archive to decide whether
    * this node may accept writes.
    *
-   * @param hasUsedArchive returns true if this node has ever read a segment (an uploaded object
-   *     with writes) from the configured archive location; see {@link DurableWriteGate#check}
+   * @param hasUsedArchive returns true if this node has a record of reading a segment (an uploaded
+   *     object with writes) from the configured archive location; see {@link
+   *     DurableWriteGate#check}
    * @param archiveAll uploads all data that has been acknowledged so far to the archive. This
    *     covers both the event store (the replicated journal) and the application's own state
    *     machines; see {@link ArchiveNode#archiveAll}
@@ -241,7 +242,8 @@ public final class OrderlyStop {
 
   /**
    * Adds the tasks for the last upload to this node's coordinated shutdown. Does nothing on a node
-   * without a data directory. A node that is closed for writes does not wait for the upload.
+   * without a data directory (the directory in which a node stores its replicas). A node that is
+   * closed for writes does not wait for the upload.
    *
    * @param ready completes when the node has started. A node that has not started successfully does
    *     not wait for the upload either

@@ -51,8 +51,8 @@ final class OwnershipCheck {
   private static final int QUIET_INTERVALS = 2;
 
   /**
-   * The maximum number of segments that a crashed archiver may have written without any other node
-   * seeing them.
+   * The maximum number of segments that a crashed archiver is assumed to have written without any
+   * other node seeing them.
    */
   private static final int MAX_UNSEEN_SEGMENTS = 2;
 

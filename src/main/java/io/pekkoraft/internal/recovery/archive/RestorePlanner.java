@@ -407,8 +407,8 @@ public final class RestorePlanner {
    * errors are returned unchanged.
    *
    * <p>If the object has expired during the restore, the result says so. Otherwise, this method
-   * reports the damage to the listener, and the result names the last time that can be restored
-   * without the object.
+   * reports the damage to the listener, and the result names the last restorable time before the
+   * damage, if there is one.
    *
    * @param generation the archive generation that contains the object. A generation is a folder
    *     with the objects that one node wrote in one period, and expires as a whole
@@ -455,9 +455,9 @@ public final class RestorePlanner {
   }
 
   /**
-   * Verifies the archive: reads and checks each base backup, the segments between that backup and
-   * the next, and the snapshots of the machine groups (the groups of {@code ClusterRaft}). Objects
-   * that expire during the verification do not cause an error.
+   * Verifies the archive: reads and checks each usable base backup, the segments between that
+   * backup and the next, and the snapshots of the machine groups (the groups of {@code
+   * ClusterRaft}). Objects that expire during the verification do not cause an error.
    *
    * @return the time ranges that can be restored
    */

@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
  * Describes and reads the data for a restore from the backup archive: first a base backup (a full
  * backup), and then the segments with the later writes, one after the other, up to a given
  * position. The writes belong to event groups, the Raft groups that store the event store's
- * entities. The {@link RestorePlanner} creates the instances.
+ * entities. The {@link RestorePlanner} creates the instance for a restore.
  *
  * <p>A segment with the right name and checksum could still come from a clone of the cluster. Each
  * segment must therefore continue the running hash that each event group keeps over its numbered
@@ -28,8 +28,9 @@ import java.util.function.LongConsumer;
  *
  * <p>Archive verification, the restore drill (a test restore) and the {@link ArchiveScrub} (the
  * background verification of the archive) read the segments with this class. A restore into data
- * directories uses this class only to learn what to restore, such as the base backup and the end
- * position. It reads the segments with {@link ArchiveTail}, which also checks the running hashes.
+ * directories (the directories from which new nodes start) uses this class only to learn what to
+ * restore, such as the base backup and the end position. It reads the segments with {@link
+ * ArchiveTail}, which also checks the running hashes.
  *
  * <p>An instance can be used only once, and is not thread-safe.
  */
@@ -163,7 +164,7 @@ public final class RollForward {
 
   /**
    * Passes the base backup to {@code reader}. If the reader finds a missing or corrupt file, the
-   * exception is extended with the last time that can be restored without this backup.
+   * exception is extended with the last restorable time before this backup, if there is one.
    */
   public void readBase(Consumer<BackupDirectory> reader) {
     try {

@@ -47,7 +47,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Event groups are the Raft groups that store the event store's entities, and each group commits
  * its writes in numbered batches. A replica's <em>backlog</em> consists of the batches that the
  * replica retains until they have been archived. The <em>archiver</em> is the node that leads the
- * first event group, and only this node uploads to the archive.
+ * first event group, and only this node uploads the batches to the archive.
  *
  * <p>This class implements both sides of the archive's requests between nodes. It asks the other
  * nodes for their {@link ArchiveReport}s, for the last batch that each of their replicas has
@@ -323,8 +323,8 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns the last batch that each event group replica on this node has applied. This method
-   * blocks.
+   * Returns the last batch that each available event group replica on this node has applied. This
+   * method blocks.
    */
   List<BatchPosition> ownPositions() {
     return ownPeers().flatMap(own -> positionOf(own).stream()).toList();

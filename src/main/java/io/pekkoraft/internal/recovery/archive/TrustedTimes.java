@@ -109,7 +109,10 @@ record TrustedTimes(
     return ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).last().millis();
   }
 
-  /** Returns true if the time of the newest clock reading is within the {@link #trusted} ranges. */
+  /**
+   * Returns true if the newest clock reading belongs to the last range, and the end of that range
+   * is {@link #trusted}.
+   */
   boolean isNewestTrusted() {
     return isOpen
         && !ranges.isEmpty()

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  *   <li>The event groups have committed new batches of writes. The segment contains these batches.
  *   <li>The groups are idle. The segment is empty, and only extends the range of restorable times
  *       to the present. The groups do not have to write anything for such a segment.
- *   <li>The archive is new, or the next batch to archive no longer exists on any node. The segment
- *       is empty, and skips all writes up to the present. The skipped writes reach the archive only
- *       as part of the next base backup. Unless the archive is new, the catalog records a gap,
- *       which is a period that cannot be restored.
+ *   <li>The archive is new or cannot be continued, for example because no responding node still has
+ *       the next batch to archive. The segment is empty, and skips all writes up to the present.
+ *       The skipped writes reach the archive only as part of the next base backup. Unless the
+ *       archive is new, the catalog records a gap, which is a period that cannot be restored.
  * </ol>
  *
  * This class is not thread-safe, and only the archiver calls it. The callbacks of the returned

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.util.List;
 
 /**
- * The data for a full backup of all groups, which the archive (the continuous backup) uploads as a
+ * The data for a full backup of the cluster, which the archive (the continuous backup) uploads as a
  * base backup. {@link BackupSource} implements this interface, and the archive's tests use a
  * simulated implementation.
  */

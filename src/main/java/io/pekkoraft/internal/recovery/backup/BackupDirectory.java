@@ -52,13 +52,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>the data files. For each event group (a Raft group that stores a share of the event store's
  *       entities), these are the files of a database checkpoint (a point-in-time copy of a RocksDB
  *       database), and a file with the batches of writes that follow the checkpoint. For each other
- *       group, there is a snapshot file;
+ *       group that the backup contains, there is a snapshot file;
  *   <li>the file {@code checksums}, in which each line has a file's name and its SHA-256 hash. The
  *       files of checkpoints are not listed there, because the manifest contains their CRC-32C
  *       checksums.
  * </ul>
  *
- * <p>The methods block, and throw a {@link BackupException} on failure.
+ * The methods block, and throw a {@link BackupException} on failure.
  */
 public final class BackupDirectory {
   public static final String CHECKSUMS = "checksums";
@@ -71,8 +71,8 @@ public final class BackupDirectory {
   private static final int BUFFER_BYTES = 256 << 10;
 
   /**
-   * The maximum number of files whose sizes are requested individually. For a backup with more
-   * files, the folder is listed instead.
+   * For a backup with more than this number of files, the folder is listed first, so that the size
+   * of each file need not be requested individually.
    */
   private static final int FEW_FILES = 50;
 

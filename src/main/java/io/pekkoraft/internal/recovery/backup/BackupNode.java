@@ -66,9 +66,9 @@ public final class BackupNode implements Extension {
 
   /**
    * Includes the cluster's event groups (which store the event store's entities) and machine groups
-   * (which run the state machines of {@code ClusterRaft}) in all later backups from this node. This
-   * method is called when the placement layer, which decides which nodes hold the replicas of these
-   * groups, has started on this node.
+   * (which run the state machines of {@code ClusterRaft}) in the backups that {@link #stream} takes
+   * from now on. This method is called when the placement layer, which decides which nodes hold the
+   * replicas of these groups, has started on this node.
    */
   public void include(BackupScope placed) {
     scope = Optional.of(placed);

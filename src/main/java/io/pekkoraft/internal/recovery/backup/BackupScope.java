@@ -6,8 +6,8 @@ import java.util.Optional;
 /**
  * The Raft groups whose replicas the library assigns to the cluster's nodes: the machine groups,
  * which run the application's state machines through {@code ClusterRaft}, and the event groups,
- * which store the event store's entities. A backup contains all of these groups, regardless of
- * which node takes the backup.
+ * which store the event store's entities. A backup covers these groups regardless of which node
+ * takes the backup.
  *
  * @param eventGroups empty if the cluster does not use the replicated journal
  */

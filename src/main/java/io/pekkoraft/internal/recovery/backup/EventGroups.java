@@ -9,9 +9,9 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 
 /**
- * Bundles the components through which a backup or the archive accesses the cluster's event groups
- * (the groups that store the event store's entities) and its machine groups (the groups of {@code
- * ClusterRaft}).
+ * Bundles the components through which a backup or the archive (the continuous backup) accesses the
+ * cluster's event groups (the groups that store the event store's entities) and its machine groups
+ * (the groups of {@code ClusterRaft}).
  */
 public record EventGroups(
     Placement placement,

@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Remembers the most recent complete backup that this node knows about, so that the age of the
  * backup can be reported and an alert can be raised when it is too old. {@link BackupNode} passes
- * in both the backups that this node takes and the backups that other nodes report. The information
- * is stored in the data directory, so it survives a restart. This class is thread-safe.
+ * in both the backups that this node takes and the backups that other nodes report. If the node has
+ * a data directory (the directory for all data that it stores), the information is stored there, so
+ * it survives a restart. This class is thread-safe.
  */
 final class LastBackup {
   private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
@@ -52,8 +53,8 @@ final class LastBackup {
   }
 
   /**
-   * Records {@code backup} as the last backup, unless its time is in the future or a backup that is
-   * at least as recent is already known. This method blocks.
+   * Records {@code backup} as the last backup, unless its time is too far in the future (see {@link
+   * #isPossible}) or a backup that is at least as recent is already known. This method blocks.
    */
   synchronized void offer(BackupInfo backup) {
     if (!isPossible(backup)

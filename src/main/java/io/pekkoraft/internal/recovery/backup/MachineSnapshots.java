@@ -202,9 +202,10 @@ public final class MachineSnapshots {
    * empty if the group has no leader, or if no quorum confirms that it is still in the leader's
    * term (see {@link ConfirmedLeader}).
    *
-   * @param countsElapsedTime true to count every log entry as a change while the state machine has
-   *     a pending timer. Each entry records how much time has passed in the group, so even an entry
-   *     without a command shortens the timer's remaining delay, which is part of the snapshot
+   * @param countsElapsedTime true to count every log entry as a change while a replicated timer
+   *     that the state machine has started is pending. Each entry records how much time has passed
+   *     in the group, so even an entry without a command shortens the timer's remaining delay,
+   *     which is part of the snapshot
    */
   public CompletableFuture<SortedMap<String, Optional<LogEnd>>> logEnds(boolean countsElapsedTime) {
     var requests = new TreeMap<String, CompletableFuture<Optional<LogEnd>>>();

@@ -22,10 +22,10 @@ import java.util.UUID;
 
 /**
  * Describes the cluster that a restore or the promotion of a standby creates: which Raft groups
- * exist, which data directories hold their peers, and the random ids that distinguish these groups
- * from those of any other cluster. A standby is a restore that keeps applying the newest writes
- * from a cluster's continuous backup, until an operator promotes it to a running cluster. The
- * <em>former cluster</em> is the cluster that was backed up.
+ * exist, which data directories (one for each node that stores data) hold their peers, and the
+ * random ids that distinguish these groups from those of any other cluster. A standby is a restore
+ * that keeps applying the newest writes from a cluster's continuous backup, until an operator
+ * promotes it to a running cluster. The <em>former cluster</em> is the cluster that was backed up.
  *
  * <p>All restored data directories must agree on this information, or their peers would not
  * recognize each other as members of the same groups. It is therefore generated only once, by
@@ -70,7 +70,7 @@ public record NewCluster(
    * RestorePlan}.
    *
    * @param groups the number of event groups, or 0 if the cluster has no event store
-   * @param replicas the number of replicas of each group that the library places
+   * @param replicas the number of replicas of each event group and machine group
    * @param isCluster true if the restored nodes run on Pekko Cluster
    * @param peers the peer ids of each plain group, keyed by group name. Each list is in the order
    *     of the data directories

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public final class NewDirectory {
   /**
-   * The only entry in the root directory of a new Linux file system. A directory that contains only
+   * The only entry in the root directory of a new ext4 file system. A directory that contains only
    * this entry counts as empty.
    */
   private static final String LOST_AND_FOUND = "lost+found";

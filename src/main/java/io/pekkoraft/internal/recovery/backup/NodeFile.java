@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A small checksummed file in a node's data directory that stores one value as JSON, such as the
- * description of the last backup. The methods perform blocking I/O.
+ * A small checksummed file that stores one value as JSON, such as the description of the last
+ * backup. The file is in a node's data directory, which holds all data that the node stores. The
+ * methods perform blocking I/O.
  */
 public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
   public static <T> NodeFile<T> in(String dataDirectory, String name, Class<T> type) {

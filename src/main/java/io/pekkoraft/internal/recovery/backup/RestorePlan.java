@@ -15,7 +15,8 @@ import java.util.TreeMap;
  * Determines the layout of a restored cluster. The operator's {@link RestoreTarget} may leave
  * options such as the number of event groups (the Raft groups that store the event store's
  * entities) or replicas unset. This class fills in those options from the backup, and rejects
- * combinations that cannot work, such as more replicas than data directories.
+ * combinations that cannot work, such as more replicas than data directories. A data directory
+ * holds all data that one node stores.
  */
 public final class RestorePlan {
 

@@ -20,11 +20,11 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Writes the Raft state of a restored data directory: the directory's id, the placement table
- * (which assigns replicas to data directories), and for each peer a log that starts with a
- * snapshot. A restore creates new Raft groups instead of continuing the old logs, so each peer is
- * written as a founding member of its group in the {@link NewCluster}, that is, as one of the peers
- * with which the group is first started.
+ * Writes the Raft state of a restored data directory (the directory for all data that one node
+ * stores): the directory's id, the placement table (which assigns replicas to data directories),
+ * and for each peer a log that starts with a snapshot. A restore creates new Raft groups instead of
+ * continuing the old logs, so each peer is written as a founding member of its group in the {@link
+ * NewCluster}, that is, as one of the peers with which the group is first started.
  *
  * <p>The RocksDB databases of the event groups (the Raft groups that store the event store's
  * entities) are not written here; {@link StagedGroups} restores them.
@@ -35,8 +35,9 @@ public final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Writes the directory id, the placement table and the peers of one data directory. This method
-   * can block for several seconds, because it starts an actor system.
+   * Writes the peers of one data directory. If the restored nodes run on Pekko Cluster, also writes
+   * the directory id and the placement table. This method can block for several seconds, because it
+   * starts an actor system.
    *
    * @param id the id of the data directory. If {@code cluster} has no directory with this id, no
    *     peers are written

@@ -14,10 +14,11 @@ import java.util.Optional;
  * application's state machine. It is a <em>plain group</em> if the application spawns its peers,
  * and a <em>machine group</em> if the library does.
  *
- * <p>The snapshot contains the saved state, timers and state machine version, but no client
- * sessions. {@link NewStart} chooses its term and index, so that the restored group does not reuse
- * the terms and indexes of the <em>former group</em> (the group that was backed up). This matters
- * because applications use terms and indexes as fencing tokens.
+ * <p>The snapshot contains the saved state, the replicated timers that the state machine has
+ * started, and the state machine version, but no client sessions. {@link NewStart} chooses its term
+ * and index, so that the restored group does not reuse the terms and indexes of the <em>former
+ * group</em> (the group that was backed up). This matters because applications use terms and
+ * indexes as fencing tokens.
  *
  * @param file the name of the file in {@code backup} that contains the saved snapshot
  * @param highestSaved the term or the index of the saved snapshot, whichever is higher

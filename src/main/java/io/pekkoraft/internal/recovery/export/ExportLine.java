@@ -114,9 +114,12 @@ public sealed interface ExportLine {
    *
    * @param deletedTo the sequence number up to which the events are deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
-   *     no such deletion. Such a deletion uses up one sequence number, as an event would
-   * @param deleted true if the whole entity has been deleted, and has not been written since
-   * @param offset the offset at which the query for persistence ids lists this id
+   *     no such deletion or the sequence numbers have been reset since. Such a deletion uses up one
+   *     sequence number, as an event would
+   * @param deleted true if the whole entity, including any durable state, has been deleted, and has
+   *     not been written since
+   * @param offset the offset at which the query for persistence ids lists this id, or 0 if the id
+   *     is not listed
    */
   record Entity(
       String namespace,

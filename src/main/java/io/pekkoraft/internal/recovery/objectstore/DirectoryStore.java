@@ -213,7 +213,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
 
   /**
    * Returns true if {@code directory} and this store's directory are the same, or if either
-   * contains the other.
+   * contains the other. Symbolic links are not resolved.
    */
   public boolean overlaps(String directory) {
     var own = root.toAbsolutePath().normalize();

@@ -37,14 +37,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores all data directories of a new cluster in one process, from a single backup or from the
- * archive (the continuous backup, which consists of full backups and of segments with the later
- * writes). For each directory, it runs a {@link Standby} (the job that restores one directory) with
- * a fixed end position. The standbys lock, load, resume and finish their directories as they do on
- * separate machines. A directory is <em>prepared</em> when only renames remain to be done, and
- * <em>published</em> when its files have been moved into place, so that a node can start on it.
- * This class adds only the rules that concern all directories: it checks all directories before it
- * changes any, and publishes no directory until all are prepared.
+ * Restores all data directories of a new cluster (one for each node that stores data) in one
+ * process, from a single backup or from the archive (the continuous backup, which consists of full
+ * backups and of segments with the later writes). For each directory, it runs a {@link Standby}
+ * (the job that restores one directory) with a fixed end position. The standbys lock, load, resume
+ * and finish their directories as they do on separate machines. A directory is <em>prepared</em>
+ * when only renames remain to be done, and <em>published</em> when its files have been moved into
+ * place, so that a node can start on it. This class adds only the rules that concern all
+ * directories: it checks all directories before it changes any, and publishes no directory until
+ * all are prepared.
  *
  * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
  * for each other, so no pause is needed between rounds.

@@ -135,11 +135,15 @@ public final class Promotion {
   private enum State {
     /** Looks for the decision of an earlier command. */
     STARTING,
-    /** Rejects a promotion that is unsafe or cannot succeed. Nothing has been changed yet. */
+    /**
+     * Rejects a promotion that cannot succeed, or that is unsafe and lacks {@code --force}. Nothing
+     * has been changed yet.
+     */
     CHECKING,
     /**
      * Makes the former cluster reject writes. That cluster keeps rejecting them until an operator
-     * runs {@code ctl open --force}.
+     * runs {@code ctl open --force}. With {@code --force}, the promotion continues even if this
+     * fencing fails.
      */
     FENCING,
     /**

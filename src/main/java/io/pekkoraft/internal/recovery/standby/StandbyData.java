@@ -256,8 +256,8 @@ final class StandbyData implements AutoCloseable {
   }
 
   /**
-   * Returns true if the files no longer contain the data removed by a {@code ctl erase} that ran
-   * when {@code segment} was the newest segment of the archive.
+   * Returns true if the files are known to no longer contain the data removed by a {@code ctl
+   * erase} that ran when {@code segment} was the newest segment of the archive.
    */
   boolean hasErased(long segment) {
     return segment < note.erasedAt();

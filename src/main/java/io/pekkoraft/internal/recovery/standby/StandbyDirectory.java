@@ -68,7 +68,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Each method can be repeated after a crash. The methods block, and throw an {@link
- * UncheckedIOException} if the disk fails. This class is not thread-safe.
+ * UncheckedIOException} or a {@link BackupException} if the disk fails. This class is not
+ * thread-safe.
  */
 final class StandbyDirectory implements AutoCloseable {
   private static final String NOTE = "standby";

@@ -43,8 +43,8 @@ final class StandbyReplay implements AutoCloseable {
   private static final Duration FLUSH_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * The minimum time before a base backup that did not lead to the requested cut is downloaded
-   * again.
+   * How long the node normally waits before it again downloads a base backup that did not lead to
+   * the requested cut.
    */
   private static final Duration BASE_PAUSE = Duration.ofHours(1);
 

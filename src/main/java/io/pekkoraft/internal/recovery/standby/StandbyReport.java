@@ -37,8 +37,8 @@ record StandbyReport(
     Instant time) {
 
   /**
-   * The age at which a report is out of date. The status then shows the node as silent, and a
-   * promotion does not rely on the node's data.
+   * The age at which a report is out of date. The status then shows the node as silent, unless the
+   * node is already promoted, and a promotion does not rely on the node's data.
    */
   static final Duration SILENCE = Duration.ofMinutes(1);
 

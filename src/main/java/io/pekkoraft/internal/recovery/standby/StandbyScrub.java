@@ -11,14 +11,15 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Periodically verifies the checksums of the RocksDB table files of a {@link Standby} node (a
- * continuous restore from the archive). A standby may not read a table file for months after
- * writing it. Without this class, a flipped bit would be found only after the standby has been
- * promoted to a cluster, when the archive from which the data could be loaded again may no longer
- * exist.
+ * Periodically verifies the checksums of the RocksDB table files of a {@link Standby} node, which
+ * continuously restores the archive (the continuous backup) of a cluster. A standby may not read a
+ * table file for months after writing it. Without this class, a flipped bit might be found only
+ * after the standby has been promoted to a cluster, when the archive from which the data could be
+ * loaded again may no longer exist.
  *
- * <p>A <em>pass</em> verifies every table file once, at a limited rate. The methods block, and
- * throw {@link StorageEngine.Damaged} if a file is corrupt. This class is not thread-safe.
+ * <p>A <em>pass</em> verifies the table files that exist at its start, normally at a limited rate.
+ * The methods block, and throw {@link StorageEngine.Damaged} if a file is corrupt. This class is
+ * not thread-safe.
  */
 final class StandbyScrub {
   /** The time from the end of one pass to the start of the next. */

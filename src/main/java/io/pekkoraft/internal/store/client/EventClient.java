@@ -37,7 +37,9 @@ public interface EventClient {
    *
    * @return the result of the request. The stage fails with {@code OutcomeUnknown} if the request
    *     may have taken effect. If it fails with a {@code SequenceConflict} or any other {@code
-   *     RaftException}, the request has not taken effect. Callbacks on the stage must not block
+   *     RaftException}, the request has not taken effect, although a request that is not atomic,
+   *     such as {@code DeleteSnapshots}, may have done part of its work. Callbacks on the stage
+   *     must not block
    */
   <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
 
@@ -109,7 +111,7 @@ public interface EventClient {
 
   /**
    * Asks all event groups for the progress of the projections, which shows the events that they
-   * still have to process. The store retains these events even if they are deleted.
+   * still have to process. If these events are deleted, the store retains them for a limited time.
    *
    * @param mayBeStale true if a deposed leader may answer
    */
@@ -120,8 +122,9 @@ public interface EventClient {
    * processed, and reports whether any deleted data remains.
    *
    * @param expiredTo an offset (position in the order of all writes), or 0 for none. Events that
-   *     were deleted at or before this offset are swept without waiting for projections, which an
-   *     operator can request to force an erasure
+   *     were deleted at or before this offset are swept without waiting for projections. An
+   *     operator can request this to force an erasure (the removal of deleted data from the nodes'
+   *     files)
    */
   default CompletionStage<Swept> sweep(String persistenceId, long expiredTo, Duration timeout) {
     return holds(/* mayBeStale= */ false, timeout)

@@ -85,7 +85,8 @@ public final class EventRouter implements EventClient {
   /**
    * Creates the router, and spawns a {@link WriterClient} for each event group.
    *
-   * @param replicas the replicas on this node, or empty if the node has no data directory
+   * @param replicas the replicas on this node, or empty if the node has no data directory in which
+   *     to store replicas
    */
   public EventRouter(
       ActorSystem<?> system,

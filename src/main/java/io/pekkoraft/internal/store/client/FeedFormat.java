@@ -16,11 +16,11 @@ import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
 /**
- * The wire formats of the two requests that queries send between nodes, {@code Fetch} and {@code
- * Watch}, and of their results. A fetch reads a page of a feed, which is the sequence of entries
- * that a query reads, such as all events with one tag. A watch is a long poll for new writes. The
- * formats are written by hand instead of with CBOR for speed, because each event that a live query
- * receives causes such a request.
+ * The wire formats of the two main requests that queries send between nodes, {@code Fetch} and
+ * {@code Watch}, and of their results. A fetch reads a page of a feed, which is the sequence of
+ * entries that a query reads, such as all events with one tag. A watch is a long poll for new
+ * writes. The formats are written by hand instead of with CBOR for speed, because each event that a
+ * live query receives can cause such a request.
  */
 final class FeedFormat {
   static final Format<Fetch> FETCH = new Format<>(FeedFormat::writeFetch, FeedFormat::readFetch);

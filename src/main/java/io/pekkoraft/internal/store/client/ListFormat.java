@@ -36,7 +36,8 @@ final class ListFormat {
   /**
    * One request of a received list, with its position in the sender's list.
    *
-   * @param group the number of the event group, which is the same for all entries of a list
+   * @param group the number of the event group (the Raft group that stores the requested data),
+   *     which is the same for all entries of a list
    */
   record Entry(int group, int position, RequestSender sender, EventRequest<?> request) {}
 

@@ -30,7 +30,10 @@ final class LocalReplicaReads {
 
   private final LocalAsk ask;
 
-  /** The replicas on this node, or empty if the node has no data directory. */
+  /**
+   * The replicas on this node, or empty if the node has no data directory and therefore stores no
+   * replicas.
+   */
   private final Optional<NodeStore> store;
 
   /**

@@ -95,9 +95,10 @@ public final class PayloadCodec {
 
   /**
    * Describes how a row of a view (a read model that is kept in the event store) differs from the
-   * copy that results from serializing and deserializing it, or returns empty if there is no
-   * difference. The serializer may round the dates and times in a row. This does not count as a
-   * difference, because all readers of the view receive the same rounded values.
+   * copy that results from serializing and deserializing it. Returns empty if there is no
+   * difference, or if the row's serializer is not a Jackson serializer. The serializer may round
+   * the dates and times in a row. This does not count as a difference, because all readers of the
+   * view receive the same rounded values.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
     return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);

@@ -23,7 +23,7 @@ public interface ApplicationValues {
 
   /**
    * Describes how a row of a view (a read model that is kept in the event store) differs from its
-   * deserialized copy, or returns empty if there is no difference. See {@link
+   * deserialized copy, or returns empty if no difference is found. See {@link
    * PayloadCodec#differenceOfRow}.
    */
   Optional<String> differenceOfRow(Object row, Object readBack);

@@ -46,7 +46,7 @@ public final class PluginSections {
   private final Map<Statement, String> statedBy = new ConcurrentHashMap<>();
 
   /**
-   * Checks all plugin sections in {@code config}.
+   * Checks the sections in {@code config} that define this library's plugins for this actor system.
    *
    * @throws IllegalArgumentException if {@link #namespaceOf} or {@link SkipList} rejects a section
    *     of {@code config}

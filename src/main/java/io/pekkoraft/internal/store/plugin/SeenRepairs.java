@@ -32,9 +32,9 @@ public final class SeenRepairs {
   }
 
   /**
-   * Returns the offset of the last repair that the actor saw when it recovered the given id. For a
-   * sender that has not recovered the id, such as a tool, the result is {@link Fenced#UNFENCED},
-   * which disables the check.
+   * Returns the offset of the last repair that the actor saw when it recovered the given id. If no
+   * offset was recorded, as for a tool or for an actor that uses another snapshot store, the result
+   * is {@link Fenced#UNFENCED}, which disables the check.
    */
   public synchronized long of(ActorRef actor, String id) {
     var seen = byActor.get(actor);

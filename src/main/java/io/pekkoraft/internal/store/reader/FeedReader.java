@@ -168,7 +168,8 @@ public final class FeedReader {
    *
    * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the query
    * resumes from, or has delivered, an offset that this store does not know, for example because a
-   * restore from a backup has discarded that write.
+   * restore from a backup has discarded that write. An offset that a migration imported from
+   * another journal is not checked.
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();

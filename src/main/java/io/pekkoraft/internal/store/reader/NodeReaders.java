@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * an idle query causes no requests of its own. The readers also share one {@link ReadBudget}, which
  * bounds the memory for fetched entries.
  *
- * <p>All work runs as tasks of one {@link ReaderHost}, one task at a time, so the readers need no
- * locks. The public methods are thread-safe.
+ * <p>The readers run as tasks of one {@link ReaderHost}, one task at a time, so they need no locks.
+ * The public methods are thread-safe.
  */
 public final class NodeReaders {
   private static final Logger LOG = LoggerFactory.getLogger(NodeReaders.class);

@@ -18,8 +18,9 @@ import java.util.function.LongSupplier;
  * check of stored data) keeps a {@link PinnedHandle} open while it compares replicas.
  *
  * <p>A client may crash at any time, and an open read handle keeps deleted data on disk, which uses
- * space and delays its erasure. Each handle therefore has a lease, and is closed if it is not used
- * before the lease expires. This class is thread-safe.
+ * space and delays its erasure (the removal of its bytes from the files). Each handle therefore has
+ * a <em>lease</em>, a time limit that each use renews, and is closed when the lease expires. This
+ * class is thread-safe.
  *
  * @param <V> the type of the handles, such as {@link PinnedHandle}. A handle can also stand for a
  *     pause of a group's writes, in which case closing the handle resumes the writes

@@ -19,7 +19,7 @@ import java.util.function.Function;
  * stops the peer.
  *
  * <p>This class is thread-safe, but only a thread that holds the replica's lock may use {@link
- * #database}.
+ * #database}, except for its storage engine, which is thread-safe.
  */
 final class LiveDatabase {
   final long number;
@@ -29,8 +29,8 @@ final class LiveDatabase {
   private final Object replicaLock;
 
   /**
-   * True once the database has been closed on purpose. From then on, exceptions from the storage
-   * engine are expected, and no longer stop the peer.
+   * True once the database has been closed by {@link #retire}. From then on, exceptions from the
+   * storage engine are expected, and no longer stop the peer.
    */
   private volatile boolean isRetired;
 

@@ -184,10 +184,11 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Closes the database, and durably moves it into a data directory as the replica of a peer in a
-   * new group. The database keeps its {@link ErasureMark}, so the node knows if it still has to
-   * remove deleted data from the files. The database must be on the same file system as the data
-   * directory, because it is moved by renaming.
+   * Closes the database, and durably moves it into a data directory (the directory for all data
+   * that a node stores) as the replica of a peer in a new group. The database keeps its {@link
+   * ErasureMark}, so the node knows if it still has to remove deleted data from the files. The
+   * database must be on the same file system as the data directory, because it is moved by
+   * renaming.
    */
   public synchronized void adoptAs(Path dataDirectory, String group, PeerId peer, GroupId id) {
     database.replace(stored().at(id, fenceOf(id)).withCopy(false));

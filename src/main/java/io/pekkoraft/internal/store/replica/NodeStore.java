@@ -25,9 +25,9 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * The part of the event store that is on this node: the {@code state} directory within the data
- * directory, with one {@link Replica} for each event group that the node hosts. An event group is a
- * Raft group that stores a share of the entities. Its data changes in <em>batches</em>, which are
- * numbered, atomic sets of puts and deletes.
+ * directory (which holds all data that the node stores), with one {@link Replica} for each event
+ * group that the node hosts. An event group is a Raft group that stores a share of the entities.
+ * Its data changes in <em>batches</em>, which are numbered, atomic sets of puts and deletes.
  *
  * <p>Peers, readers and background jobs find the local replicas through this extension. The jobs
  * include backups, the <em>scrub</em>, which checks for corrupt data, and the <em>erasure</em>,
@@ -128,8 +128,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns the store of an actor system, and creates it on first use. The store is closed when the
-   * actor system terminates.
+   * Returns the store of an actor system, and creates it on first use. Unless it was {@link
+   * Provided}, the store is closed when the actor system terminates.
    *
    * @throws IllegalArgumentException if a setting is invalid
    */

@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Manages the damaged databases that the replicas of a node have moved aside.
  *
- * <p>When a replica finds that its database is damaged, it renames the database's directory and
- * continues with an empty database. The replica's peer (its member of the Raft group) keeps its
- * Raft log and its votes. The peer detects that the empty database lacks the writes that its Raft
- * snapshot covers, and copies the data from another node. The damaged files are not deleted at that
- * point, because the other replicas may be damaged too. A background job deletes them once the
- * group has a quorum of healthy replicas and the local replica has been copied again. If disk space
- * is short, the job does not wait for the copy.
+ * <p>When a replica finds that its database is damaged, it normally renames the database's
+ * directory and continues with an empty database. The replica's peer (its member of the Raft group)
+ * keeps its Raft log and its votes. The peer detects that the empty database lacks the writes that
+ * its Raft snapshot covers, and copies the data from another node. The damaged files are not
+ * deleted at that point, because the other replicas may be damaged too. A background job deletes
+ * them once the group has a quorum of healthy replicas and the local replica has been copied again.
+ * If disk space is short, the job does not wait for the copy.
  *
  * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
  * that its data differs from the majority of the replicas. Such a database has valid checksums and
@@ -53,8 +53,8 @@ public final class Quarantine {
   /**
    * Describes a database in the quarantine.
    *
-   * @param name the path of the database relative to the data directory, such as {@code
-   *     state/events-0.p1/damaged-17}
+   * @param name the path of the database relative to the data directory (which holds all data of
+   *     the node), such as {@code state/events-0.p1/damaged-17}
    * @param isOutvoted true if the database's data differs from the majority of the replicas and the
    *     database has not been released for deletion
    * @param reason why the database was marked as damaged

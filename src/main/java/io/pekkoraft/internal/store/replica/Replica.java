@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * Checkpoint}s (copies of the database's files as of one batch), and can replace the database with
  * a copy from another node.
  *
- * <p>Only this class changes the replica's {@link ReplicaDirectory} and {@link ReplicaDatabase}. It
+ * <p>This class owns the replica's {@link ReplicaDirectory} and {@link ReplicaDatabase}. It
  * outlives restarts of the peer: each <em>run</em> of the peer, from its start until it stops, is
  * connected through its own {@link ReplicaBinding}.
  *
@@ -655,8 +655,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Returns the checkpoint that is being copied to this replica, or empty if there is no copy. The
-   * result is present from the call of {@link #beginCopy} until the call of {@link #discardCopy},
-   * even after {@link #switchToCopy}.
+   * result is present from the call of {@link #beginCopy} until the copy is discarded (normally by
+   * {@link #discardCopy}), even after {@link #switchToCopy}.
    */
   public Optional<Checkpoint> unfinishedCopy() {
     return locked(

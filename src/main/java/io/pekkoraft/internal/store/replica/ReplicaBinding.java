@@ -191,8 +191,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Returns a description of the problem if the stored data differs from the peer's log, or empty
-   * otherwise. If there is a description, the database must be marked as damaged.
+   * Returns a description of the problem if {@link #compareDigests} has found that the stored data
+   * differs from the peer's log, or empty otherwise. If there is a description, the database must
+   * be marked as damaged.
    *
    * <p>The result is always empty if {@link #start} has not been called. This is the case during a
    * loss-of-quorum recovery, in which an operator creates a new group from this surviving replica.
@@ -358,9 +359,9 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Returns the reason why writes must be rejected, or empty if writes are allowed. Writes are
-   * rejected while every possible quorum includes a voter whose disk is nearly full. See {@link
-   * ReplicaStore#writeRefusal}.
+   * Returns the reason why writes that add data must be rejected, or empty if these writes are
+   * allowed. They are rejected while every possible quorum includes a voter whose disk is nearly
+   * full. See {@link ReplicaStore#writeRefusal}.
    */
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)

@@ -16,11 +16,11 @@ import java.util.List;
  * numbered, atomic set of puts and deletes from the Raft log.
  *
  * <p>The storage engine runs without a write-ahead log, because the Raft log already serves that
- * purpose. A crash therefore loses some of the latest writes, and any write may turn out to be the
- * last write that survives. For this reason, the data of a batch and the updated record are stored
- * in one atomic write. For example, suppose that a replica was flushed at batch 100 and crashed at
- * batch 120. If the record shows batch 110 after the restart, the data is exactly the state after
- * batch 110, and batches 111 to 120 are replayed from the Raft log.
+ * purpose. A crash can therefore lose some of the latest writes, and any write may turn out to be
+ * the last write that survives. For this reason, the data of a batch and the updated record are
+ * stored in one atomic write. For example, suppose that a replica was flushed at batch 100 and
+ * crashed at batch 120. If the record shows batch 110 after the restart, the data is exactly the
+ * state after batch 110, and batches 111 to 120 are replayed from the Raft log.
  *
  * <p>The owner of this object must serialize its calls, except to {@link #engine}, which any thread
  * may use. After an exception, the owner must discard this object and reopen the database, because

@@ -42,7 +42,8 @@ final class ReplicaDirectory {
   /**
    * Creates the object for a replica's directory, without accessing the disk.
    *
-   * @param store the {@code state} directory within the data directory
+   * @param store the {@code state} directory within the data directory, which holds all data of the
+   *     node
    */
   ReplicaDirectory(StoreFiles files, Path store, String group, PeerId peer, SystemClock clock) {
     if (group.contains(".")) {

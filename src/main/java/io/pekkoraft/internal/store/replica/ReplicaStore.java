@@ -51,7 +51,7 @@ public interface ReplicaStore {
   /**
    * Permanently marks the replica's database as damaged, and stops the peer. The replica is then
    * copied again from another node or, if no other node has a replica, fails to open. This method
-   * does not block.
+   * does not block, and does nothing if the database is not open or has already failed.
    *
    * @param problem a description that completes a sentence whose subject is the data of this
    *     replica, such as "ends at batch 7, but the log of its group at batch 5"

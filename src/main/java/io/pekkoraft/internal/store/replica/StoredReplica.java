@@ -68,7 +68,8 @@ public record StoredReplica(
    * contain several databases. This method checks all files of the live database, which is the one
    * that the replica uses.
    *
-   * @param store the {@code state} directory within the node's data directory
+   * @param store the {@code state} directory within the data directory, which holds all data of the
+   *     node
    * @return the records of the replicas that have stored at least one batch, keyed by {@code
    *     group/peer}
    */

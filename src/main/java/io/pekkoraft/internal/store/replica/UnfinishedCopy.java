@@ -24,8 +24,9 @@ import java.util.stream.Collectors;
  * final name includes the size and the checksum. As a result, an interrupted copy can resume
  * without rereading the files that it already has, even if it resumes from a different checkpoint.
  *
- * <p>The methods block, and throw a {@link StorageEngine.Failure} if the disk fails or the copy has
- * been discarded. Different threads may receive different files concurrently.
+ * <p>The methods block, and throw a {@link StorageEngine.Failure} if the disk fails. Writing to a
+ * copy that has been discarded fails in the same way. Different threads may receive different files
+ * concurrently.
  */
 public final class UnfinishedCopy {
   private final StoreFiles files;

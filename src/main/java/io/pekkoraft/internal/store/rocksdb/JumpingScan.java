@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A scan that skips long runs of tombstones (deleted keys that have not been compacted yet) with
  * the help of {@link EmptyRanges}, and records the new runs that it finds.
  *
- * <p>The scan lets RocksDB step over at most {@link #MAX_SKIPPED} consecutive tombstones, and
+ * <p>The scan first lets RocksDB step over at most {@link #MAX_SKIPPED} consecutive tombstones, and
  * consults the known empty ranges only when RocksDB aborts at that limit. A scan over a range
  * without long runs therefore costs no more than an ordinary scan.
  */

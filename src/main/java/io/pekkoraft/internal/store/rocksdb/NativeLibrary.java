@@ -97,8 +97,8 @@ public final class NativeLibrary {
   }
 
   /**
-   * Checks that RocksDB has a supported version and can run on this platform, before any data
-   * directory has been opened. This method loads the native library, because only the native
+   * Checks that RocksDB has a supported version and can run on this platform, before the node has
+   * opened any of its stored data. This method loads the native library, because only the native
    * library reports the version.
    */
   static void check() {

@@ -31,7 +31,7 @@ public final class RocksDbDependency {
   private RocksDbDependency() {}
 
   /**
-   * Checks that RocksDB is present and usable, without accessing a data directory.
+   * Checks that RocksDB is present and usable, without accessing the node's stored data.
    *
    * @throws IllegalStateException if RocksDB is missing or has an unsupported version
    * @throws StorageEngine.Failure if RocksDB's native library cannot run on this platform
@@ -55,7 +55,7 @@ public final class RocksDbDependency {
   /**
    * Throws an {@code IllegalStateException} unless the version is 11.8 or a later 11.x. Later major
    * versions are rejected because they remove deprecated methods. Without this check, a missing
-   * method might cause a failure only long after the start, for example during a repair.
+   * method might cause a failure only long after the start, when rarely used code calls it.
    *
    * @param version the RocksDB version, such as {@code 11.8.1}
    */

@@ -57,9 +57,9 @@ final class RocksEngine implements StorageEngine {
   private final RocksFiles files;
 
   /**
-   * Prevents the database from being closed while it is in use. Each call into RocksDB holds the
-   * read lock and {@link #close} acquires the write lock, because a call on a closed database would
-   * crash the JVM.
+   * Prevents the database from being closed while it is in use. Each operation on the open database
+   * holds the read lock and {@link #close} acquires the write lock, because a call on a closed
+   * database would crash the JVM.
    */
   private final ReadWriteLock usage = new ReentrantReadWriteLock();
 

@@ -24,11 +24,14 @@ import java.util.function.Consumer;
  * the database contains the writes up to some point in time at or after the start of the last
  * completed {@link #flush}.
  *
- * <p>Thread-safe. All methods block, and throw a {@link Failure} if the disk fails or the database
- * is closed.
+ * <p>Thread-safe. The methods that access the database block, and throw a {@link Failure} if the
+ * disk fails or the database is closed.
  */
 public interface StorageEngine extends AutoCloseable {
-  /** The name of the event store's directory within a node's data directory. */
+  /**
+   * The name of the event store's directory within a node's data directory (the directory for all
+   * data that the node stores).
+   */
   String DIRECTORY = "state";
 
   /**
@@ -53,7 +56,7 @@ public interface StorageEngine extends AutoCloseable {
 
     /**
      * Contains the most recent batches of writes, for readers that need every change, such as the
-     * backup archive.
+     * continuous backup.
      */
     BATCHES
   }
@@ -147,7 +150,7 @@ public interface StorageEngine extends AutoCloseable {
 
   /**
    * Marks the database as {@link Damaged} for a reason that checksums cannot reveal, such as data
-   * that differs from the other replicas. All later operations on the database fail.
+   * that differs from the other replicas. Later reads and writes of the database fail.
    *
    * @return the exception for the caller to throw
    */
@@ -289,8 +292,8 @@ public interface StorageEngine extends AutoCloseable {
   }
 
   /**
-   * Thrown when an operation on a database or its files fails. The message tells an operator what
-   * to do.
+   * Thrown when an operation on a database or its files fails. The message is meant for an
+   * operator.
    */
   class Failure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -301,8 +304,8 @@ public interface StorageEngine extends AutoCloseable {
   }
 
   /**
-   * Thrown when stored data is corrupt. A database that is found to be corrupt remains unusable,
-   * even after a restart.
+   * Thrown when stored data is corrupt. A database that is found to be corrupt remains unusable. If
+   * it was open for writing, a {@link #DAMAGE_MARK} file keeps it unusable after a restart too.
    */
   final class Damaged extends Failure {
     private static final long serialVersionUID = 1L;

@@ -23,7 +23,8 @@ public interface StoreFiles extends AutoCloseable {
    * Creates the event store's directory, and locks it against other processes until {@link #close}.
    * Idempotent.
    *
-   * @param directory the event store's directory, whose parent is the node's data directory
+   * @param directory the event store's directory, whose parent is the node's data directory (the
+   *     directory for all data that the node stores)
    */
   void claim(Path directory);
 

@@ -225,9 +225,9 @@ final class DeletionRules {
   }
 
   /**
-   * Decides the deletion of a whole entity, and returns the new highest sequence number. The
-   * deletion consumes a sequence number, called the entity's tombstone, so an actor that still has
-   * the old state in memory fails when it writes its next event.
+   * Decides the deletion of a whole entity, and returns the new highest sequence number. If the
+   * entity exists, the deletion consumes a sequence number, called the entity's tombstone, so an
+   * actor that still has the old state in memory fails when it writes its next event.
    */
   RequestDecision<Long> ofEntity(DeleteEntity request) {
     if (request.expectedVersion().isEmpty()) {

@@ -14,8 +14,9 @@ import java.util.Optional;
 
 /**
  * An in-memory copy of the data of one entity, extracted from the data of its event group (the Raft
- * group that stores the entity). It is used to read an entity from the backup archive as of an
- * earlier time, for example to restore an entity that was deleted by mistake.
+ * group that stores the entity). It is used to read an entity from the backup archive (the
+ * cluster's continuous backup) as of an earlier time, for example to restore an entity that was
+ * deleted by mistake.
  *
  * <p>The caller fills the copy from a single thread, with {@link #addFrom} or {@link #add}. After
  * that, any thread may read it. A large payload is stored in pieces (see {@link Blob}) whose keys

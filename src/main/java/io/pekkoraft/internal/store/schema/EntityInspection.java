@@ -14,8 +14,8 @@ import java.util.TreeMap;
 /**
  * Builds the {@link EntityInventory} of one entity, which describes the stored data for the tools
  * that repair or delete entities. A repair is an administrative change of the entity's history,
- * such as replacing an event. Unlike normal reads, the inspection tolerates missing records, so
- * that a damaged entity can still be deleted.
+ * such as replacing an event. Unlike normal reads, the inspection tolerates missing events and a
+ * missing durable state, so that a damaged entity can still be deleted.
  *
  * <p>The inspection reads the requested events from the newest to the oldest. The field {@code
  * expected} is the sequence number that should come next, and {@code lastGap} is the highest

@@ -107,8 +107,9 @@ public record HeldEvents(List<Step> steps) {
   }
 
   /**
-   * Returns a predicate that is true for the feeds (by tag, by entity type, or of all events) that
-   * contain the given event.
+   * Returns a predicate that is true for the feeds that contain the given event. A feed is the
+   * sequence of entries that one query reads, here the events with a tag, the events of an entity
+   * type, or all events.
    */
   static Predicate<Feed> feedsOf(String id, EventRecord event) {
     return feed ->
@@ -125,7 +126,7 @@ public record HeldEvents(List<Step> steps) {
 
   /**
    * Returns the next page of at most {@code limit} ids that have deleted events whose keys have not
-   * been removed yet. One event is read for each id.
+   * been removed yet. At most one event is read for each id.
    *
    * @param after the last id of the previous page, or an empty string for the first page
    */

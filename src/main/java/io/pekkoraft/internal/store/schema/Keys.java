@@ -201,8 +201,9 @@ public final class Keys {
   }
 
   /**
-   * Returns true if a key may hold data of this id. The key of a payload piece contains only a
-   * slice and no id, so the result is true for all pieces in the id's slice.
+   * Returns true if a key may hold this id's head record, events, snapshots, durable state, payload
+   * pieces or replacement mark. The key of a payload piece contains only a slice and no id, so the
+   * result is true for all pieces in the id's slice.
    */
   boolean mayOwn(byte[] key) {
     if (key.length <= ID_START || sliceOf(key) != slice) {

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the mutations (puts and deletes) of one request, and assigns offsets to the request's
- * writes. An offset is the position of a write in the order of all writes to the event store. The
- * group's writer is the actor that proposes writes to Raft. Each time it executes a request, it
- * creates a builder and passes it to the {@link RequestDecision}.
+ * writes. An offset is the position of a write in the order of all writes to the event store. Each
+ * Raft group of the event store has a <em>writer</em>, the actor that proposes the group's writes.
+ * Each time it executes a request, it creates a builder and passes it to the {@link
+ * RequestDecision}.
  *
  * <p>The mutations in one builder are called a <em>change</em>. A change may be larger than a Raft
  * command, so {@link #finish} divides it into <em>steps</em>, each of which is written atomically.

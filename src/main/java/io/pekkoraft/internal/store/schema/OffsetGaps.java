@@ -25,19 +25,19 @@ import java.util.Optional;
  * <ul>
  *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one
  *       writer and the first write of the next. (The writer is the actor on the leader's node that
- *       assigns a group's offsets.) Every new writer records such a gap, whether or not writes were
- *       discarded. For example, if a restored group ends at offset 500 and its next write gets
- *       offset 900, a query that resumes from offset 620 is rejected.
+ *       assigns a group's offsets.) A new writer records such a gap before its first write, whether
+ *       or not writes were discarded. For example, if a restored group ends at offset 500 and its
+ *       next write gets offset 900, a query that resumes from offset 620 is rejected.
  *   <li>The offset has been rejected before. If the clock was ahead, the offsets of discarded
  *       writes may lie in the future, beyond the gap. Such an offset is at first rejected because
  *       it is above the group's last offset. It would look valid once new writes have received
  *       higher offsets, so the rejection has to be stored.
  * </ul>
  *
- * <p>A slice may begin with an <em>imported history</em>: writes that were copied, with their
- * offsets, from another journal or event store (see {@link HistoryImport}). That history may have
- * gaps of its own. The source of the import may also have kept running, and a projection may have
- * stored one of its later offsets. If the imported offsets are derived from the clock, this store
+ * A slice may begin with an <em>imported history</em>: writes that were copied, with their offsets,
+ * from another journal or event store (see {@link HistoryImport}). That history may have gaps of
+ * its own. The source of the import may also have kept running, and a projection may have stored
+ * one of its later offsets. If the imported offsets are derived from the clock, this store
  * therefore leaves the offsets of the following 30 days unused (see {@link Offsets#reservedAfter}).
  * This unused range also counts as a gap.
  */

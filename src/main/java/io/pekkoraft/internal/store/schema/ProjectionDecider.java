@@ -7,13 +7,13 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 /**
  * The interface through which the event store calls the rules for the stored state of projections.
  *
- * <p>Projections keep their offsets and rows in the event groups (the Raft groups that hold the
- * event store's data), but they are a layer above the store, so the store must not depend on their
- * classes. The code that starts the groups' writers (the actors that execute each group's requests)
- * therefore passes in an implementation of this interface.
+ * <p>Projections can keep their offsets and the rows of their read models in the event groups (the
+ * Raft groups that hold the event store's data), but they are a layer above the store, so the store
+ * must not depend on their classes. The code that starts the groups' writers (the actors that
+ * execute each group's requests) therefore passes in an implementation of this interface.
  *
- * <p>The methods run on the store's reader threads, and must be deterministic functions of their
- * arguments.
+ * <p>The methods normally run on the store's reader threads, and must be deterministic functions of
+ * their arguments.
  */
 public interface ProjectionDecider {
   /**

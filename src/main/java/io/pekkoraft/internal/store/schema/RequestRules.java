@@ -34,10 +34,10 @@ import java.util.function.LongConsumer;
  * is in progress.
  *
  * <p>A request is processed in two phases, so that the group's <em>writer</em> (the actor that
- * proposes all writes to Raft) never waits for the disk. The first phase runs on a reader thread.
- * It reads the stored data and returns a {@link RequestDecision}. The second phase applies that
- * decision in the writer, because only the writer can assign offsets in commit order. The second
- * phase reads nothing.
+ * proposes all writes to Raft) never waits for the disk. The first phase reads the stored data and
+ * returns a {@link RequestDecision}. It runs on a reader thread, unless the writer can use {@link
+ * #decideFromHead}. The second phase applies that decision in the writer, because only the writer
+ * can assign offsets in commit order. The second phase reads nothing.
  *
  * <p>For example, the first phase of saving a durable state reads the old state and checks its
  * revision. The second phase assigns an offset, and produces the puts and deletes for the state and
@@ -49,9 +49,9 @@ public final class RequestRules {
   private RequestRules() {}
 
   /**
-   * Decides a request that needs no stored data other than the head record of its persistence id,
-   * and returns empty for any other request. The head record ({@link EntityHead}) holds the id's
-   * sequence numbers and the revision of its durable state.
+   * Decides an append or a {@link Describe} request if it needs no stored data other than the head
+   * record of its persistence id, and returns empty for any other request. The head record ({@link
+   * EntityHead}) holds the id's sequence numbers and the revision of its durable state.
    *
    * <p>The writer calls this method on its own thread, which must not be occupied for long. The
    * result is therefore also empty for a large append, because checking it against the size limit

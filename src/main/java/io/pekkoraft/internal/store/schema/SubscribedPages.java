@@ -46,7 +46,7 @@ public final class SubscribedPages {
    *
    * @param progress the reply to the watch, which has one update for each subscription, in the same
    *     order
-   * @param handle a consistent view of the group's data that includes the last batch of writes
+   * @param handle a consistent snapshot of the group's data that includes the last batch of writes
    *     reported by {@code progress}
    */
   public static GroupProgress addTo(

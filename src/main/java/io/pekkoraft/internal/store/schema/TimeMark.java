@@ -33,10 +33,11 @@ import java.util.Optional;
  * the baseline time follows a jump.
  *
  * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When a
- * new write has a different bias, jump or baseline, the group's writer closes the mark and opens
- * another. With correct clocks, only the baseline changes, so a group opens one mark after each
- * start of the whole cluster. A restore into a different number of groups ({@link Regrouping}) does
- * not change the offsets, so it copies the marks along with the events.
+ * new write has a different bias, jump or baseline, the group's writer (the actor that assigns the
+ * offsets) closes the mark and opens another. With correct clocks, only the baseline changes, so a
+ * group opens one mark after each start of the whole cluster. A restore into a different number of
+ * groups ({@link Regrouping}) does not change the offsets, so it copies the marks along with the
+ * events.
  *
  * @param first the first offset of the range
  * @param last the last offset of the range, or {@link #OPEN}

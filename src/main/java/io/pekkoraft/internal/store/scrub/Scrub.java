@@ -68,8 +68,9 @@ public final class Scrub {
   }
 
   /**
-   * Starts the scrub on a node that has a data directory. The scrub must be created before the
-   * node's peers start. It stops when the actor system terminates.
+   * Starts the scrub on a node that has a data directory (the directory in which a node stores its
+   * replicas). The scrub must be created before the node's peers start. It stops when the actor
+   * system terminates.
    */
   public Scrub(ActorSystem<?> system, Settings settings, NodeStore store, Placement placement) {
     var status = ScrubStatus.get(system);

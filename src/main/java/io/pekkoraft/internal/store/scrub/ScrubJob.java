@@ -32,7 +32,8 @@ final class ScrubJob implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
   /**
-   * The maximum time between two saves of the scrub's position. After a restart, the scrub
+   * The time between two periodic saves of the scrub's position, unless the scrub's interval is
+   * shorter. There are no such saves if periodic passes are disabled. After a restart, the scrub
    * continues from the position that was saved last.
    */
   private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);

@@ -39,9 +39,9 @@ public final class ScrubStatus implements Extension {
   }
 
   /**
-   * Returns the total number of bytes that the scrub has counted toward the limit on its read rate
-   * since the node started. This can exceed the bytes that it has read, because data that is
-   * compared with other replicas counts once for each replica.
+   * Returns the total number of bytes that the scrub's checks have processed since the node
+   * started. This can exceed the bytes that they have read, because data that is compared with
+   * other replicas counts once for each replica.
    */
   public long bytes() {
     return bytes.get();

@@ -109,7 +109,8 @@ public final class CheckpointService {
   /**
    * Creates the service, and starts to answer requests on this node.
    *
-   * @param store the replicas of this node, or empty if the node has no data directory
+   * @param store the replicas of this node, or empty if the node has no data directory (the
+   *     directory in which a node stores its replicas)
    */
   public CheckpointService(ActorSystem<?> system, Network network, Optional<NodeStore> store) {
     this(network, RaftDispatchers.blocking(system), store.map(own -> startHolder(system, own)));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the writes of a {@link WriterSession} into numbered batches, and tracks each batch until
  * its outcome is known. A pipeline belongs to one epoch, which is the period in which one session
- * is the Raft group's only writer.
+ * is the Raft group's <em>writer</em>, the only one that may propose the group's writes.
  *
  * <p>The group's state machine, the {@link Fence}, accepts batches only in the order of their
  * numbers, so the committed batches are always a prefix of the proposed ones. The writer therefore

@@ -25,9 +25,10 @@ public final class EventWriter {
   }
 
   /**
-   * Submits requests for linearizable execution. Requests for the same persistence id are executed
-   * one at a time, in the order of the calls. A request is rejected if the group has recorded that
-   * the sending node was evicted from the cluster (see {@link NodeFencing}).
+   * Submits requests for execution, which is linearizable unless a request accepts stale data.
+   * Requests for the same persistence id are executed one at a time, in the order of the calls. A
+   * request is rejected if the group has recorded that the sending node was evicted from the
+   * cluster (see {@link NodeFencing}).
    */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));

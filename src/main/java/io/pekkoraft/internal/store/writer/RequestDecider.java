@@ -41,8 +41,9 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   /**
    * Creates the decider for one writer session.
    *
-   * @param onDecided receives each decision in the writer's actor. It is called once for each
-   *     request, unless {@link #drain} removes the request first
+   * @param onDecided receives each decision in the writer's actor. It is called each time a request
+   *     has been decided, unless {@link #drain} removes the request first. A request can be decided
+   *     more than once, for example if it has to wait
    */
   RequestDecider(
       HeadCache heads,

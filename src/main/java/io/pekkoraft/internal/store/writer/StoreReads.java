@@ -18,7 +18,8 @@ import java.util.function.Consumer;
 /**
  * Decides the requests of a {@link WriterSession} that need stored data. To decide a request means
  * to read the data that it needs and to check the request against that data. The resulting
- * <em>decision</em> lets the writer's actor complete the request without reading from disk.
+ * <em>decision</em> lets the writer (the actor that executes a group's requests on the leader's
+ * node) complete the request without reading from disk.
  *
  * <p>Reading may block, so the work runs on the store's reader threads, and the decisions return to
  * the actor as messages. Each {@link Workload} (class of request) has its own queue.

@@ -12,10 +12,11 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * Maintains the watermark of a {@link WriterSession}. The watermark is a promise to readers that
- * the group will commit no further write at or below a certain offset. An offset is the position of
- * a write in the order of all writes to the event store. Offsets contain a time, and are taken from
- * the node's {@link HybridClock}.
+ * Maintains the watermark of a {@link WriterSession}, which executes the requests to one Raft group
+ * of the event store. The watermark is a promise to readers that the group will commit no further
+ * write at or below a certain offset. An offset is the position of a write in the order of all
+ * writes to the event store. Offsets contain a time, and are taken from the node's {@link
+ * HybridClock}.
  *
  * <p>A query merges the events of all groups by offset. It may deliver offset 100 from one group
  * only when no other group can still commit offset 99. The query cannot simply wait for the next

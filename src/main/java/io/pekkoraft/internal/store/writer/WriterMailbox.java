@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the callbacks of a {@link LocalReplica}, and the expiry of timers, into messages to the
- * {@link WriterActor}. The writer's state is thereby accessed only from within the actor.
+ * {@link WriterActor}. That actor, the <em>writer</em>, executes the requests to one Raft group of
+ * the event store. Its state is thereby accessed only from within the actor.
  */
 record WriterMailbox(ActorRef<WriterMessage> self, TimerScheduler<WriterMessage> timers) {
   /**

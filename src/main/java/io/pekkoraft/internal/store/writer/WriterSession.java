@@ -48,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * session therefore starts with a {@code BeginEpoch} Raft command, which gives it the next
  * <em>epoch</em> number. The group's state machine, the {@link Fence}, accepts only batches of the
  * latest epoch, and only with consecutive numbers. A write is answered when the fence has accepted
- * its batch. A read is answered when the fence has shown that the session's epoch is still current.
+ * its batch. A read is normally answered when the fence has shown that the session's epoch is still
+ * current.
  *
  * <p>For example, the session of epoch 7 proposes batches 41 and 42, and then its peer loses
  * leadership. Both batches are now <em>in doubt</em>. After the next {@code BeginEpoch} command,

@@ -56,10 +56,10 @@ public final class CopyToJdbc {
    *
    * <p>The event store's own offsets are far apart, but pekko-persistence-jdbc iterates over all
    * unused numbers, because it assumes that they belong to open transactions. The copy therefore
-   * keeps only the offsets that were once imported from JDBC tables, and replaces all other offsets
-   * with the consecutive numbers after the base.
+   * keeps only small offsets, such as those that were once imported from JDBC tables, and replaces
+   * all other offsets with the consecutive numbers after the base.
    *
-   * <p>The base is the highest imported offset of any event, durable state or projection.
+   * <p>The base is the highest such small offset of any event, durable state or projection.
    * Projections count because the event at a projection's offset may have been deleted. {@link
    * #translateOffsets} overwrites the offsets of the projections, so a later run could not compute
    * the same base again.
@@ -216,7 +216,8 @@ public final class CopyToJdbc {
 
   /**
    * Checks that the target's rows for a persistence id are a prefix of the source's rows, and
-   * returns the remaining rows of the source, with translated offsets.
+   * returns the remaining rows of the source, with translated offsets. A deleted durable state is
+   * omitted.
    *
    * @param onEqual receives each item that the target already contains
    */

@@ -16,8 +16,8 @@ import java.util.Set;
 
 /**
  * Converts between the table rows of pekko-persistence-jdbc and the events, snapshots and durable
- * states that a migration copies. The constants list the columns of each table, in the current
- * schema and in the legacy schema.
+ * states that a migration copies. The constants list the columns of the journal, snapshot and state
+ * tables, in the current schema and in the legacy schema.
  */
 final class JdbcRows {
   static final List<String> EVENT =

@@ -10,10 +10,10 @@ import java.util.stream.LongStream;
  *
  * <p>The event store's offsets are derived from a time, so they are large and far apart. They
  * cannot be copied, because pekko-persistence-jdbc assumes that each unused number belongs to an
- * open transaction, and iterates over these numbers. Only the offsets that were originally imported
- * from JDBC tables are kept. All other offsets are replaced with the consecutive numbers that
- * follow. For example, if the original tables ended at offset 1200, the first later event receives
- * 1201.
+ * open transaction, and iterates over these numbers. Only the offsets below {@link #MAX_COUNTED}
+ * are kept, which were normally imported from JDBC tables. All other offsets are replaced with the
+ * consecutive numbers that follow. For example, if the original tables ended at offset 1200, the
+ * first later event receives 1201.
  *
  * <p>Events and durable states share one numbering, so an offset can be translated without knowing
  * from which query it came.

@@ -58,8 +58,9 @@ public interface DowningEnvironment {
 
   /**
    * Returns this node's placement table, or empty if the node has no table yet. On a node with a
-   * data directory, the returned table has already been saved to disk. The methods declared below
-   * may be called only when a table is present.
+   * data directory (the directory in which a node stores its replicas), the returned table has
+   * already been saved to disk. The methods declared below may be called only when a table is
+   * present.
    */
   Optional<PlacementTable> table();
 

@@ -56,7 +56,8 @@ public sealed interface LeaseMessage {
    * evictions, and the current set of voters ({@link LeaseQuorum}).
    *
    * @param voter identifies the sender. The placement table numbers the data directories of all
-   *     nodes, and this is the number of the sender's directory
+   *     nodes (the directories in which they store their replicas), and this is the number of the
+   *     sender's directory
    * @param to the uid of the member that sent the renewal
    * @param leaseNanos the duration of the granted lease, counted from {@code sentAt}. The value
    *     {@link #EVICTED} means that the voter permanently denies the lease

@@ -47,7 +47,7 @@ final class MemberLease {
 
   /**
    * The latest grant of each voter. A voter is identified by the number that the placement table
-   * has assigned to its data directory.
+   * has assigned to its data directory (the directory in which its node stores replicas).
    */
   private final Map<Integer, Grant> grants = new TreeMap<>();
 

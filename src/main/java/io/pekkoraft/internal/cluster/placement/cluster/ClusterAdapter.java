@@ -19,8 +19,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * The production implementation of {@link PekkoCluster}, which delegates to Pekko's cluster
  * extension.
  *
- * @param role the cluster role of the nodes with a data directory, or an empty string if all nodes
- *     have a data directory
+ * @param role the cluster role of the nodes with a data directory (the storage for replicas), or an
+ *     empty string if all nodes have a data directory
  */
 record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluster {
   private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";

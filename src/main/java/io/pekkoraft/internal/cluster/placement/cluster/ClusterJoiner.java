@@ -102,8 +102,9 @@ public final class ClusterJoiner {
 
   /**
    * Returns true if the placement table lists this node as a cluster member, or lists its data
-   * directory and does not mark that directory as lost. Until then, this node must not send
-   * requests to the Raft groups, because an entity could run in two clusters.
+   * directory (where it stores its replicas) and does not mark that directory as lost. Until then,
+   * this node must not use the event store (this library's storage for Pekko Persistence), because
+   * an entity could run in two clusters.
    *
    * <p>With the library's downing provider, each member holds a lease that it must renew with the
    * placement group, and stops when that lease expires. If all members become unreachable, the

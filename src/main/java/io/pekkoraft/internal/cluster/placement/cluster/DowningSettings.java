@@ -27,9 +27,9 @@ public record DowningSettings(
   public static final Duration TICK_INTERVAL = Duration.ofMillis(100);
 
   /**
-   * Validates the settings.
+   * Validates the durations.
    *
-   * @throws IllegalArgumentException if a setting is out of range
+   * @throws IllegalArgumentException if {@code lease} or {@code stopMargin} is out of range
    */
   public DowningSettings {
     requireRange("lease", lease, 2);

@@ -17,7 +17,7 @@ public interface PekkoCluster {
    * A cluster member whose status is neither Down nor Removed.
    *
    * @param mayHaveDataDir true if the member has the cluster role of the nodes with a data
-   *     directory, or if no such role is configured
+   *     directory (the storage for replicas), or if no such role is configured
    */
   record ClusterMember(
       Address address, long uid, boolean isUp, boolean isReachable, boolean mayHaveDataDir) {}
@@ -42,7 +42,7 @@ public interface PekkoCluster {
     QUORUM,
     /**
      * Any other downing provider. That provider decides which members stay in the cluster, so the
-     * library neither forms a new cluster nor forces nodes to leave.
+     * library neither forms a new cluster nor downs members.
      */
     OTHER
   }
@@ -64,7 +64,10 @@ public interface PekkoCluster {
     return Optional.empty();
   }
 
-  /** Returns the cluster members, oldest first. The list is empty until this node has joined. */
+  /**
+   * Returns the cluster members in this node's data center, oldest first. The list is empty until
+   * this node has joined.
+   */
   List<ClusterMember> members();
 
   /** Returns the addresses in the setting {@code pekko.cluster.seed-nodes}. */
@@ -82,8 +85,8 @@ public interface PekkoCluster {
   /**
    * Returns true if the placement layer may form a new Pekko Cluster. That requires the library's
    * own downing provider. If Cluster Bootstrap is used, its settings must also allow new clusters
-   * and name the library's join decider. If the result is false, only the first seed node or
-   * Bootstrap itself can form a cluster, according to Pekko's own rules.
+   * and name the library's join decider. If the result is false, forming a cluster is left to the
+   * first seed node, Bootstrap or the application, according to Pekko's own rules.
    */
   default boolean mayFound() {
     return provider() != Provider.OTHER;

@@ -21,8 +21,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Creates and caches this node's clients for the groups in the placement table: the placement
- * group, the event groups and the machine groups. Creating a client also registers the {@link
- * PeerLocator} with which the transport finds the group's peers. Thread-safe.
+ * group, the event groups and the machine groups. Creating a client normally also registers the
+ * {@link PeerLocator} with which the transport finds the group's peers. Thread-safe.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and the
  * placement group is the Raft group that stores this table. An event group is a Raft group that

@@ -18,9 +18,9 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * The state machine of the placement group. Its only state is the {@link PlacementTable}, which
- * assigns the replicas of all groups to data directories. A command replaces the whole table with a
- * compare-and-set on the table's version. {@link PlacementGroup} is the client for this state
- * machine.
+ * assigns the replicas of all groups to data directories (the storage of one node each). A command
+ * replaces the whole table with a compare-and-set on the table's version. {@link PlacementGroup} is
+ * the client for this state machine.
  */
 public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
   /**

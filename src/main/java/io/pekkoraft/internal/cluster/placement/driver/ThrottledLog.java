@@ -28,8 +28,8 @@ public final class ThrottledLog {
   public enum Topic {
 
     /**
-     * This node is waiting to use its data directory, must not use the directory, or cannot write
-     * to it.
+     * This node is waiting to use its data directory (where it stores its replicas), must not use
+     * the directory, or cannot write to it.
      */
     DATA_DIR_STATE,
 

@@ -58,10 +58,10 @@ public final class ClusterObserver {
     var nodes = directory.present();
     var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Keep the away times at zero unless a majority of the directories is present (not away), so
-    // that the last nodes to return after an outage are not declared lost. Also keep a directory's
-    // time at zero while another node can reach the directory, because then only this node's
-    // connection has failed.
+    // Keep the away times at zero unless a majority of the directories, or of those that hold
+    // voters, is present (not away), so that the last nodes to return after an outage are not
+    // declared lost. Also keep a directory's time at zero while another node can reach the
+    // directory, because then only this node's connection has failed.
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var hasMajority = PlacementRules.isMajorityPresent(table, absent);

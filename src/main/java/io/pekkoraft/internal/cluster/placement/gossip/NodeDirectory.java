@@ -15,8 +15,9 @@ import org.apache.pekko.actor.Address;
  * group, bases its decisions on this view. It records the decisions in the placement table, which a
  * Raft group called the placement group stores.
  *
- * <p>A data directory is <em>present</em> if a node in this view shares this node's placement table
- * and reports the directory as open, which means that its replicas may run.
+ * <p>A data directory (the storage of one node) is <em>present</em> if a node in this view shares
+ * this node's placement table and reports the directory as open, which means that its replicas may
+ * run.
  *
  * @param self the report of this node
  * @param others the reports of the other reachable nodes, including nodes that have a different

@@ -13,8 +13,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * The description of itself that each node sends to the other nodes with {@link NodeGossip}. From
- * these reports, a node learns where the data directories are, which node leads each group, and
- * which Pekko Cluster the other nodes have joined.
+ * these reports, a node learns where the data directories (in which nodes store their replicas)
+ * are, which node leads each group, and which Pekko Cluster the other nodes have joined.
  *
  * @param uid the uid by which the library's transport identifies the node's process
  * @param formats the format versions that the node supports

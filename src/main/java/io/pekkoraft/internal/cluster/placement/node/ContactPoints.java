@@ -20,7 +20,8 @@ final class ContactPoints {
 
   /**
    * Returns the addresses to contact. Because nodes report which data directories they can reach,
-   * one known address is enough to find all nodes that have a data directory. The result contains:
+   * one known address is enough to find all nodes that have a data directory (the storage for
+   * replicas). The result contains:
    *
    * <ul>
    *   <li>the addresses that the placement table (the replicated list of the data directories and

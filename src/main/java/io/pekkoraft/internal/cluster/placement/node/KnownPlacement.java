@@ -167,8 +167,9 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the future that completes when this node may send requests to the groups. Two
-   * conditions must hold (see {@code PlacementActor.verifyCluster}):
+   * Returns the future that completes when this node may use the event store (this library's
+   * storage for Pekko Persistence). Two conditions must hold (see {@code
+   * PlacementActor.verifyCluster}):
    *
    * <ul>
    *   <li>If this node has started with a saved placement table, it has confirmed that its Pekko

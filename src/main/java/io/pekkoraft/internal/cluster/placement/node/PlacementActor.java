@@ -62,7 +62,8 @@ import org.slf4j.event.Level;
 
 /**
  * Makes this node run the replicas that the placement table assigns to it. The table lists which
- * data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
+ * data directories (the storage of one node each) hold the replicas of each Raft group. Each node
+ * of a cluster has one such actor.
  *
  * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
  * cannot simply ask that group: only the table records where the group runs, and after a shutdown
@@ -84,7 +85,7 @@ import org.slf4j.event.Level;
  *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
- * <p>While the cluster is healthy and nothing changes, the actor reconciles only once a second (see
+ * While the cluster is healthy and nothing changes, the actor reconciles only once a second (see
  * {@link ReconcilePace}).
  *
  * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.

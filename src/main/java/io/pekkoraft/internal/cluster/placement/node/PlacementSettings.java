@@ -13,15 +13,17 @@ import org.apache.pekko.actor.Address;
  * @param nodeName the name by which operators identify this node
  * @param zone the zone of this node, or an empty string if no zone is configured
  * @param capacity how many replicas this node should hold, relative to the other nodes
- * @param lostAfter how long a data directory may be unreachable before its replicas are re-created
- *     on other nodes
+ * @param lostAfter how long a data directory (the storage of one node) may be unreachable before
+ *     its replicas are re-created on other nodes
  */
 public record PlacementSettings(String nodeName, String zone, int capacity, Duration lostAfter) {
   /**
-   * The maximum number of replicas that move to or from one node at the same time. The limit does
-   * not apply to a node that has been unreachable for {@code lostAfter}, but still applies to the
-   * nodes that receive its replicas. The limit is low because a node copies the data of only one
-   * incoming replica at a time, at the configured {@code copy-rate}, while the other copies wait.
+   * The maximum number of replicas that move to or from one node at the same time. The moves of
+   * groups that run the application's own state machines are counted separately from all other
+   * moves. The limit does not apply to a node that has been unreachable for {@code lostAfter}, but
+   * still applies to the nodes that receive its replicas. The limit is low because a node copies
+   * the data of only one incoming replica at a time, at the configured {@code copy-rate}, while the
+   * other copies wait.
    */
   public static final int MOVES_PER_NODE = 2;
 

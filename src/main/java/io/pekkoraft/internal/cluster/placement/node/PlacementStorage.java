@@ -7,10 +7,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The durable placement state of a data directory: the directory's id, and the last placement table
- * that the node has adopted. That table records which data directories hold the replicas of each
- * Raft group. With this state, a restarted node can start its replicas before any Raft group is
- * available. {@link PlacementFiles} is the implementation on disk.
+ * The durable placement state of a data directory (the storage of one node): the directory's id,
+ * and the last placement table that the node has adopted. That table records which data directories
+ * hold the replicas of each Raft group. With this state, a restarted node can start its replicas
+ * before any Raft group is available. {@link PlacementFiles} is the implementation on disk.
  *
  * <p>Each method blocks, and throws an {@code UncheckedIOException} if the disk fails.
  */

@@ -31,12 +31,13 @@ import org.slf4j.LoggerFactory;
  * running. {@link OwnDataDir} consults this class before it starts peers. Not thread-safe.
  *
  * <p>A recovery continues a group from one surviving replica, the founding member, under a new
- * group id. The placement table, which lists the data directories that hold each group's replicas,
- * records this as a new {@link RecoveryGeneration}. The node with the founding member {@linkplain
- * ReplicaRebuild rebuilds} that replica as the only voter of the new group. All other replicas of
- * the old group are outdated, and their nodes delete them before starting a new peer of the group.
- * These replicas may be the last copies of the data, so the deletion normally waits until the new
- * group has a leader (see {@link #mayEraseWithoutLeader} for the exceptions).
+ * group id. The placement table, which lists the data directories (the storage of one node each)
+ * that hold each group's replicas, records this as a new {@link RecoveryGeneration}. The node with
+ * the founding member {@linkplain ReplicaRebuild rebuilds} that replica as the only voter of the
+ * new group. All other replicas of the old group are outdated, and their nodes delete them before
+ * starting a new peer of the group. These replicas may be the last copies of the data, so the
+ * deletion normally waits until the new group has a leader (see {@link #mayEraseWithoutLeader} for
+ * the exceptions).
  *
  * <p>The group id in a replica's Raft journal shows whether the replica already belongs to the new
  * group, so a rebuild or deletion that a crash has interrupted is simply repeated.

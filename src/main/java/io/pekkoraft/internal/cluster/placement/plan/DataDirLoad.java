@@ -19,9 +19,10 @@ final class DataDirLoad {
   final SortedSet<String> groups = new TreeSet<>();
 
   /**
-   * The number of replicas that this data directory will have after the planned moves. A replica of
-   * the placement group ({@link PlacementTable#GROUP}, the Raft group that records where all
-   * replicas are) is not counted, because it needs hardly any resources.
+   * The number of replicas that this data directory will have after the planned moves, counting
+   * only the groups for which the planner is responsible. A replica of the placement group ({@link
+   * PlacementTable#GROUP}, the Raft group that records where all replicas are) is not counted,
+   * because it needs hardly any resources.
    */
   int replicas;
 

@@ -34,8 +34,9 @@ import java.util.stream.Stream;
  */
 public final class LeaderPlanner {
   /**
-   * The maximum number of leadership transfers that the placement driver plans at a time. The
-   * number is limited because each transfer briefly delays the commands of its group.
+   * The maximum number of leadership transfers that the placement driver plans at a time, unless a
+   * single chain of transfers is longer. The number is limited because each transfer briefly delays
+   * the commands of its group.
    */
   public static final int MAX_TRANSFERS_PER_ROUND = 4;
 

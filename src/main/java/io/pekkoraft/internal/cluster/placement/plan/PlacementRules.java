@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
  * @param movesPerNode the maximum number of concurrent moves from or to one directory that is not
- *     lost
+ *     lost. The moves of groups that run the application's own state machines are counted
+ *     separately (see {@link MachinePlanner})
  */
 public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /** The maximum number of replicas of a group. */
@@ -337,8 +338,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
 
   /**
    * Marks a data directory as lost if it has been away for {@code lostAfter}, or if its node has
-   * returned with an empty directory. No directory is marked unless a majority of the directories
-   * is present, so that a wide outage does not cause directories to be declared lost.
+   * returned with an empty directory. No directory is marked unless {@linkplain #isMajorityPresent
+   * a majority is present}, so that a wide outage does not cause directories to be declared lost.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
     if (!isMajorityPresent(table, away.keySet())) {

@@ -39,8 +39,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  * starts under the id of a lost peer.
  *
  * @param id an identifier that distinguishes tables that were created independently of each other
- * @param version a number that increases with each change. It is 0 until the placement group has
- *     stored the table
+ * @param version a number that increases with each change. The first table of a new cluster has
+ *     version 0 until the placement group has stored it. A table that a restore creates starts at 1
  * @param formatVersion the active version of the storage and network formats. No node writes or
  *     sends a newer format
  * @param paused whether the moving of replicas and leaders is paused

@@ -163,7 +163,7 @@ public final class RoundTrip {
 
   /**
    * Returns advice on the usual fixes for the language (Kotlin, Scala or Java) in which the class
-   * of {@code value} is written.
+   * of {@code value} appears to be written.
    */
   private static String adviceFor(Object value, @Nullable Throwable cause) {
     var isKotlin =
@@ -246,9 +246,9 @@ public final class RoundTrip {
   }
 
   /**
-   * Searches the fields of {@code from} recursively, and returns the path to the first field whose
-   * declared type is {@code wanted} or has it as a type argument. Returns empty if there is no such
-   * field.
+   * Searches the fields that {@code from} declares, recursively, and returns the path to the first
+   * field whose declared type is {@code wanted} or has it as a type argument. Returns empty if the
+   * search finds no such field.
    */
   private static Optional<String> pathToType(Type from, Class<?> wanted, Set<Type> visited) {
     if (from == wanted) {

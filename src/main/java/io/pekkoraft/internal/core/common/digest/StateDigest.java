@@ -14,10 +14,11 @@ import org.apache.pekko.serialization.Serialization;
  * detect that their states have diverged, for example because the state machine is not
  * deterministic.
  *
- * <p>A hash of the serialized bytes would not work, because equal states can serialize to different
- * bytes: the iteration order of a {@code HashMap} depends on its history, and the order of {@code
- * Set.of} depends on a random salt in each JVM. The digest ignores such orders, so equal states
- * have equal digests in every JVM.
+ * <p>In general, a hash of the serialized bytes would not work, because equal states can serialize
+ * to different bytes: the iteration order of a {@code HashMap} depends on its history, and the
+ * order of {@code Set.of} depends on a random salt in each JVM. The {@code of} methods ignore such
+ * orders, so states with the same content have equal digests in every JVM. {@link #ofBytes} does
+ * hash the bytes, and therefore requires that equal states produce identical bytes.
  */
 public final class StateDigest {
   /** Types that an unconfigured {@link ObjectMapper} can write. */

@@ -182,8 +182,8 @@ sealed interface ValueShape {
   }
 
   /**
-   * Returns true if the container is a sorted collection or a priority queue that uses a custom
-   * comparator instead of the natural order of its elements.
+   * Returns true if the container is a sorted collection or a {@code java.util.PriorityQueue} that
+   * uses a custom comparator instead of the natural order of its elements.
    */
   static boolean hasComparator(Object container) {
     Object comparator = null;
@@ -201,7 +201,10 @@ sealed interface ValueShape {
     return comparator != null && !comparator.equals(Comparator.naturalOrder());
   }
 
-  /** Returns true if the container is a Scala map that returns a default value for missing keys. */
+  /**
+   * Returns true if the container is a Scala map that was given a default value for missing keys
+   * with {@code withDefault} or {@code withDefaultValue}.
+   */
   static boolean hasDefault(Object container) {
     return container instanceof scala.collection.immutable.Map.WithDefault
         || container instanceof scala.collection.mutable.Map.WithDefault;

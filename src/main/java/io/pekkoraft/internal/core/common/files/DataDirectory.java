@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locates, creates and syncs the directories in which the library stores its data. The root of
- * these directories is the node's <em>data directory</em>, which the setting {@code
- * pekko-raft.data-dir} names.
+ * Locates, creates and syncs the directories in which the library stores its data. By default, they
+ * are all under the node's <em>data directory</em>, which the setting {@code pekko-raft.data-dir}
+ * names.
  *
  * <p>This class also checks for the markers that an unfinished restore from a backup, or an
  * unfinished migration from another journal, leaves in a data directory. The checks prevent a node
@@ -216,9 +216,10 @@ public final class DataDirectory {
   }
 
   /**
-   * Removes all group and other permissions from a file or directory that contains only this
-   * library's data. The path may be accessible to other users because it was copied, or was created
-   * by an older version of the library. Logs a warning if the permissions cannot be changed.
+   * On a POSIX file system, removes all group and other permissions from a file or directory that
+   * contains only this library's data. The path may be accessible to other users because it was
+   * copied, or was created by an older version of the library. Logs a warning if the permissions
+   * cannot be changed.
    */
   public static void makePrivate(Path path) {
     try {

@@ -129,9 +129,9 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Returns the id and the command line of the process that holds the lock on a directory. Returns
-   * empty if the directory is not locked, or if the operating system does not provide {@code
-   * /proc/locks}.
+   * Returns the id of the process that holds the lock on a directory, with the start of its command
+   * line if that is available. Returns empty if the directory is not locked, or if {@code
+   * /proc/locks} is missing or does not show the lock.
    */
   public static Optional<String> holder(Path directory) {
     var file = directory.resolve(FILE);

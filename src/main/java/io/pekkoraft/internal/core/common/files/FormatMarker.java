@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The content of the file {@code format}, which records the {@linkplain FormatVersions format
- * version} of a node's data directory and whether the directory belongs to a cluster node or to a
- * single JVM. The marker keeps a node from using data that it would misread, for example after a
- * rollback to a release that does not support the directory's format.
+ * version} of a node's {@linkplain DataDirectory data directory} and whether the directory belongs
+ * to a cluster node or to a single JVM. The marker keeps a node from using data that it would
+ * misread, for example after a rollback to a release that does not support the directory's format.
  *
  * <p>The file is written before any data, and is checked before the data is read. The methods
  * block, and throw an {@link UncheckedIOException} if the disk fails.

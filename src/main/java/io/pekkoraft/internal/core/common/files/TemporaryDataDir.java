@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Pekko extension that creates a temporary data directory, and deletes it when the actor system
- * terminates. {@link DataDirectory} uses it in place of the configured directory, typically in
- * tests.
+ * A Pekko extension that creates a temporary data directory (the directory in which a node stores
+ * its data), and deletes it when the actor system terminates. {@link DataDirectory} uses it in
+ * place of the configured directory, typically in tests.
  *
  * @param settings the {@code pekko-raft} configuration section, with {@code data-dir} set to the
  *     temporary directory

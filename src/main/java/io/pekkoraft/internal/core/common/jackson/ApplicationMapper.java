@@ -39,6 +39,9 @@ final class ApplicationMapper {
   /**
    * Returns true if the application has configured how to read the type, with a custom
    * deserializer, a creator or polymorphic type information.
+   *
+   * @param type a sealed type or a collection type of PCollections. For a type such as {@code
+   *     String}, Jackson's built-in deserializer would count as a custom one
    */
   boolean hasDeserializerFor(JavaType type) {
     var rawType = mapper.constructType(type.getRawClass());

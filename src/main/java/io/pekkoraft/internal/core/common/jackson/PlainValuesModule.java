@@ -41,14 +41,14 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A value whose declared type is sealed is written with the name of its subtype; see {@link
  *       SealedTypeNames}.
- *   <li>Sets and maps are read into collections that keep the order in which the elements were
- *       written.
+ *   <li>A value that is declared as {@code Set}, {@code HashSet}, {@code Map} or {@code HashMap} is
+ *       read into a collection that keeps the order in which the elements were written.
  *   <li>A record is written without the results of helper methods such as {@code getOpenJobs()}.
  *   <li>The PCollections library is supported if it is on the classpath; see {@link
  *       PersistentCollections}.
  * </ul>
  *
- * <p>The application's own annotations and modules take precedence over these rules.
+ * The application's own annotations and modules take precedence over these rules.
  */
 public final class PlainValuesModule extends SimpleModule {
   private static final boolean HAS_PCOLLECTIONS =

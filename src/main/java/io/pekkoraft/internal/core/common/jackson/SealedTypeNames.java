@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A subtype is written with its {@code @JsonTypeName}, or else with its simple name. If two
  * subtypes have the same simple name, each name is qualified with the enclosing class, as in {@code
- * Payment.Failed}, or if necessary with the package too. These longer names are always accepted
- * when reading, so the data stays readable after one of the two subtypes is removed.
+ * Payment.Failed}, or if necessary with the package too. An unambiguous longer name is accepted
+ * when reading even if the simple name would suffice, so the data stays readable after one of the
+ * two subtypes is removed.
  */
 public final class SealedTypeNames extends TypeIdResolverBase {
   static final String PROPERTY = "@type";

@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
- * pekko-raft}. Numbers and durations must be positive, unless another range is given.
+ * Settings of a peer and its clients. They come from the section {@code pekko-raft}, which {@code
+ * reference.conf} describes, and from {@link InternalLimits}. Most numbers and durations must be
+ * positive.
  *
  * @param electionTimeout how long a follower waits for its leader before it becomes a pre-candidate
  * @param heartbeatInterval how often a leader sends heartbeats; at most half of the shortest

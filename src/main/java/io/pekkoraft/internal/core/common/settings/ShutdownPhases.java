@@ -23,7 +23,7 @@ public record ShutdownPhases(
    * Returns the phases for an actor system. By default, the peers withdraw at the start of the
    * shutdown. If they serve the replicated journal or a cluster, they withdraw near the end
    * instead, because sharded entities and singletons may persist events, send commands and hold
-   * leases until the phase {@code cluster-exiting} has completed.
+   * Pekko Coordination leases until the phase {@code cluster-exiting} has completed.
    */
   public static ShutdownPhases of(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -78,8 +78,9 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * Returns true if the peer should take a snapshot now.
    *
-   * @param intervalFactor supplies the peer's {@link #intervalFactor}. It is called only when a
-   *     snapshot is nearly due
+   * @param intervalFactor supplies the peer's {@link #intervalFactor}. It is called only when the
+   *     applied entries have reached at least half of {@code minEntries} or of one of the
+   *     thresholds
    * @param mustFreeMemory true if the peer has to free memory. A snapshot is then due as soon as
    *     one entry has been applied
    */

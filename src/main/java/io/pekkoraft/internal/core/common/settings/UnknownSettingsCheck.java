@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 
 /**
  * Rejects configuration keys under {@code pekko-raft} that are not settings of this library. If a
- * misspelled or removed key were ignored, a node could start with an empty data directory, or with
- * different replicas than intended.
+ * misspelled or removed key were ignored, a node could start with an empty data directory (the
+ * directory for all data that the node stores), or with different replicas than intended.
  */
 public final class UnknownSettingsCheck {
   private static final String ROOT = "pekko-raft";
@@ -27,7 +27,10 @@ public final class UnknownSettingsCheck {
                   UnknownSettingsCheck.class.getClassLoader(), "reference.conf")
               .getConfig(ROOT));
 
-  /** The valid keys that {@code reference.conf} does not list. */
+  /**
+   * Valid keys that {@code reference.conf} does not list. {@link #isSetting} also accepts the
+   * limits for tests and Pekko's common settings of a journal plugin.
+   */
   private static final Pattern UNLISTED =
       Pattern.compile(
           String.join(

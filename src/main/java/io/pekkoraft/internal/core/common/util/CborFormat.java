@@ -27,8 +27,8 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
           .build();
 
   /**
-   * Returns a builder for a mapper that rejects missing fields, nulls, type coercions and trailing
-   * bytes.
+   * Returns a builder for a mapper that rejects missing or null fields of a record, trailing bytes,
+   * and coercions such as from a string to a number.
    */
   public static CBORMapper.Builder strictMapper() {
     return CBORMapper.builder()

@@ -49,7 +49,8 @@ public final class HandlersByType<Handler> {
   /**
    * Returns the handler for a command or query.
    *
-   * @throws IllegalArgumentException if no handler was added for the type of {@code message}
+   * @throws IllegalArgumentException if no handler was added for the class of {@code message} or
+   *     for one of its supertypes
    */
   public Handler of(Object message) {
     var exact = handlers.get(message.getClass());

@@ -76,8 +76,8 @@ public final class JobActor<J extends BackgroundJob> {
 
   /**
    * Applies a function to the job between two steps, without triggering a step. If the job's actor
-   * has stopped, the returned stage never completes. Callbacks on the stage run in the actor and
-   * must not block.
+   * has stopped, the returned stage never completes. Callbacks on the stage may run in the actor,
+   * so they must not block.
    */
   public <T> CompletionStage<T> call(Function<J, T> function) {
     var result = new CompletableFuture<T>();

@@ -94,7 +94,7 @@ public final class LocalAsk implements Extension {
 
   /**
    * Sends a request to an actor and returns a future for the reply. The future is completed on
-   * {@code executor}.
+   * {@code executor}, unless the actor system has terminated.
    */
   public static <M, R> CompletableFuture<R> ask(
       ActorSystem<?> system,

@@ -39,8 +39,8 @@ final class ManualClock implements SystemClock {
   }
 
   /**
-   * Returns the manual clock of an actor system, or empty if the actor system's scheduler runs in
-   * real time.
+   * Returns the manual clock of an actor system, or empty if the actor system does not use the
+   * scheduler of {@code ManualTime}.
    */
   static Optional<SystemClock> of(ActorSystem<?> system) {
     return CHOICE.apply(system).clock();

@@ -3,7 +3,10 @@ package io.pekkoraft.internal.core.common.util;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 
-/** Creates and copies Java records of any type by reflection. */
+/**
+ * Creates and copies Java records by reflection. The record's constructor, and for a copy also its
+ * accessors, must be accessible to this class.
+ */
 public final class RecordReflection {
   private RecordReflection() {}
 

@@ -67,7 +67,10 @@ public final class SettingsReader {
         : Optional.of(config.getDuration(key));
   }
 
-  /** Formats a value as in a configuration file: {@code 150ms} instead of {@code PT0.15S}. */
+  /**
+   * Formats a duration as in a configuration file: {@code 150ms} instead of {@code PT0.15S}. Any
+   * other value is formatted with {@code String.valueOf}.
+   */
   public static String text(Object value) {
     if (!(value instanceof Duration duration)) {
       return String.valueOf(value);

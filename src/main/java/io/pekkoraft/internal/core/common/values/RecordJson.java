@@ -88,8 +88,9 @@ public final class RecordJson {
   }
 
   /**
-   * Returns the name of an enum constant as it appears in JSON and in printed tables: in lower case
-   * and with hyphens, as in {@code under-replicated}.
+   * Returns the name of an enum constant in lower case and with hyphens, as in {@code
+   * under-replicated}. Printed tables and the JSON of the admin interface use this form for certain
+   * enums. The mapper of this class does not use it.
    */
   public static String word(Enum<?> state) {
     return state.name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -117,8 +117,8 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     /**
      * Called when the actor has stopped.
      *
-     * @param failure the reason why the subscription failed, or empty if it was cancelled or the
-     *     actor system is terminating
+     * @param failure the reason why the subscription failed, or empty if the actor stopped for
+     *     another reason, such as a cancellation or the termination of the actor system
      */
     void ended(Optional<RaftException> failure);
   }

@@ -54,7 +54,8 @@ public final class PeerFeatures {
   /**
    * Creates the features that live as long as the peer.
    *
-   * @param recovered the state that the peer has read from its journal
+   * @param recovered the state that the peer has read from its journal (the storage for its term,
+   *     vote and log)
    */
   public PeerFeatures(Peer peer, Recovered recovered) {
     this.peer = peer;

@@ -64,7 +64,7 @@ public final class FollowerReads {
    * Follower}.
    *
    * <p>The follower serves no reads here while the group knows it under a different incarnation
-   * (the random id that a peer chooses when it creates its journal), for example because the
+   * (the random id that a peer chooses when it starts with an empty disk), for example because the
    * follower has lost its disk.
    */
   public boolean canServe(ReadRequest<?> read) {

@@ -25,10 +25,11 @@ import java.util.TreeMap;
  * {@link SenderCheck} passes the messages of such peers to this class, which reports the conflict
  * in events and in the peer's status.
  *
- * <p>For example, a node may be started with a data directory that is left over from a single-node
- * test. Its peer is then the only voter of its own group and could elect itself, while the leader
- * of the real group keeps sending it entries. The detector prevents that peer from leading; see
- * {@link #isExpectedByOtherGroup}.
+ * <p>For example, a node may be started with a data directory (the directory in which the node
+ * stores the data of its peers) that is left over from a single-node test. Its peer is then the
+ * only voter of its own group and could elect itself, while the leader of the real group keeps
+ * sending it entries. The detector prevents that peer from leading; see {@link
+ * #isExpectedByOtherGroup}.
  */
 public final class OtherGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();

@@ -200,7 +200,7 @@ public final class CommandAdmission {
   }
 
   /**
-   * Returns whether the leader may append an entry that no client has requested, such as an entry
+   * Returns whether the leader may append an entry for the state machine's timers, such as an entry
    * that fires a timer. This is the case if the node is open for writes and the limits on unwritten
    * bytes and on the log's size are not exceeded.
    */

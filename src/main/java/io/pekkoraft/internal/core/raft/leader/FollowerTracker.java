@@ -114,8 +114,8 @@ public final class FollowerTracker {
 
   /**
    * Pauses replication to the followers in {@code paused}, and resumes replication to all other
-   * followers. A paused follower receives only heartbeats. The leader pauses followers whose disks
-   * are nearly full.
+   * followers. A paused follower receives heartbeats, but no entries. The leader pauses followers
+   * whose disks are nearly full.
    */
   public void pauseOnly(Set<PeerId> paused) {
     progress.forEach((follower, its) -> its.pause(paused.contains(follower)));
@@ -272,8 +272,9 @@ public final class FollowerTracker {
   }
 
   /**
-   * Returns the peers that could store a new entry now: the leader, and the followers that have
-   * answered within the maximum election timeout and are not waiting for a snapshot.
+   * Returns the peers that could store a new entry now, provided that their disks have room: the
+   * leader, and the followers that have answered within the maximum election timeout and are not
+   * waiting for a snapshot.
    */
   public Set<PeerId> ableToAppend() {
     var peers = new TreeSet<>(Set.of(state.id()));

@@ -83,11 +83,12 @@ public final class LeaderMembership implements KnownPeers {
    */
   private long requiredRound;
 
-  /** The removed peers that have not acknowledged their removal yet. */
+  /** The removed peers that the leader is still notifying of their removal. */
   private final SortedMap<PeerId, RemovedPeerNotifier> removedPeers = new TreeMap<>();
 
   /**
-   * The leader's incarnation, and the incarnation in each follower's first reply to this leader.
+   * The leader's incarnation, and the incarnation in each follower's first reply to an {@code
+   * AppendEntries} of this leader.
    */
   private final SortedMap<PeerId, Incarnation> knownIncarnations = new TreeMap<>();
 

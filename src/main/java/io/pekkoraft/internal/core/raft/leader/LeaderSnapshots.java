@@ -262,7 +262,7 @@ public final class LeaderSnapshots {
   /**
    * Returns how long {@code follower} has not answered its snapshot transfer, for example because
    * it is out of disk space. Returns zero if there is no transfer. During a transfer, the leader
-   * retains the log entries after the snapshot that is being sent. {@link FollowerCatchUp}
+   * may retain the log entries after the snapshot that is being sent. {@link FollowerCatchUp}
    * therefore aborts a transfer that remains unanswered for too long.
    */
   Duration unansweredFor(PeerId follower) {

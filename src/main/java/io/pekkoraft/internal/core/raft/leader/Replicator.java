@@ -218,7 +218,8 @@ public final class Replicator {
   /**
    * Updates which followers {@link QuorumFirst} defers, when the leader commits {@code index}. A
    * voter that has not stored the entry at {@code index} yet is deferred, so it receives new
-   * entries only with the next heartbeat. All other followers receive new entries at once.
+   * entries only with the next heartbeat. All other followers receive new entries at once. Does
+   * nothing unless deferring is enabled and the leader is busy.
    */
   public void updateDeferredFollowers(LogIndex index) {
     if (quorumFirst.isActive()) {

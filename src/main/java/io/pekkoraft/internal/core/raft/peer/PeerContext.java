@@ -97,7 +97,7 @@ public final class PeerContext {
    * Returns the reason why this peer's group is closed for writes on this node, or empty if it is
    * open. For example, a node is closed so that another cluster can take over in a planned
    * failover. While the group is closed, a leader appends no commands and fires none of the state
-   * machine's timers.
+   * machine's timers (commands that the state machine has scheduled for later).
    */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();

@@ -11,9 +11,10 @@ import java.util.function.Consumer;
 
 /**
  * A capability of a peer that goes beyond the Raft paper and Ongaro's thesis, such as firing the
- * timers of the state machine or repairing lost data. The roles (follower, candidate, leader and so
- * on) use these features only through this interface, so that the code of a role can be read side
- * by side with the paper. The class {@code PeerFeatures} lists the features of each role.
+ * timers that the state machine has started (commands that are to be applied later), or recovering
+ * data that the peer has lost. The roles (follower, candidate, leader and so on) use these features
+ * through this interface, so that the code of a role can be read side by side with the paper. The
+ * class {@code PeerFeatures} lists the features of each role.
  *
  * <p>A role calls these methods on the peer's thread. A feature acts through the components of the
  * peer that its constructor receives, for example by appending an entry or by sending a message.

@@ -31,7 +31,8 @@ import java.util.random.RandomGenerator;
  *     and receives the configuration from the leader. Once the peer has bootstrapped or joined a
  *     group, it has recorded that in its journal, and this parameter no longer determines the
  *     configuration. The parameter then serves to detect mistakes, such as a node that was started
- *     with the wrong data directory
+ *     with the wrong data directory (the directory in which a node stores its journal and
+ *     snapshots)
  * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
  * @param persistence starts the child actor that stores the persistent state

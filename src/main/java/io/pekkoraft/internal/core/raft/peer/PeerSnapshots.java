@@ -67,8 +67,8 @@ public final class PeerSnapshots {
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
   /**
-   * The total size in bytes of the entries that have been applied since the peer last started to
-   * take a snapshot.
+   * The total size in bytes of the entries that have been applied since the peer last installed a
+   * snapshot or started to take one. A snapshot that has failed does not count.
    */
   private long bytesSinceSnapshot;
 

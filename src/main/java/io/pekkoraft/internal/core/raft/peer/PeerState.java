@@ -253,9 +253,10 @@ public final class PeerState {
   }
 
   /**
-   * Returns the clock that estimates the group's elapsed time, on which the delays of the state
-   * machine's timers are based. The group's leaders measure this time with their monotonic clocks,
-   * and write it into the log entries. This peer's estimate is a lower bound.
+   * Returns the clock that estimates the group's elapsed time. The state machine's timers (commands
+   * that it has scheduled for later) measure their delays in this time. The group's leaders measure
+   * the time with their monotonic clocks, and write it into the log entries. This peer's estimate
+   * is a lower bound.
    */
   public ElapsedClock clock() {
     return clock;

@@ -57,7 +57,7 @@ public final class MemoryBudget implements Extension {
    * memory is thus deliberately assigned both to the Raft logs and to the caches and queues, which
    * need it at different times. The event store's peers remove applied log entries from the heap,
    * and keep them only on disk. These entries still count in {@link #used}, because a restarted
-   * peer loads them again. They occupy the heap only while the node starts, when the caches and
+   * peer loads them again. They occupy the heap mainly while the node starts, when the caches and
    * queues are still empty.
    */
   public enum Share {

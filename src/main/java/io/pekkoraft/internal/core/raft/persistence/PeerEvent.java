@@ -117,9 +117,9 @@ public sealed interface PeerEvent {
   /**
    * Records whether the journal contains everything that the peer has acknowledged. A peer whose
    * journal may have lost such data is <em>incomplete</em>, and does not vote until a leader has
-   * repaired it. {@link PeerPersistence} repeats this event after each {@link Compacted} event,
-   * unless the value is the initial one, so that the information survives the deletion of older
-   * events.
+   * sent it the missing entries. {@link PeerPersistence} repeats this event after each {@link
+   * Compacted} event, unless the value is the initial one, so that the information survives the
+   * deletion of older events.
    *
    * @param journalLoss the journal's loss marker at the time of this event. The journal changes
    *     this number whenever it detects that it has lost acknowledged writes. It is 0 if the

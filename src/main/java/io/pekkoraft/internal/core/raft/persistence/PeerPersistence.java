@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param persistenceId the persistence id under which the peer's events are stored
  * @param journalPluginId the path of the journal plugin in the configuration
- * @param keepBytes the maximum size of the entries that are retained for followers after a snapshot
+ * @param keepBytes the maximum size of the entries that are retained for followers after a
+ *     snapshot, apart from the extra allowance in {@link Retain}
  */
 public record PeerPersistence(String persistenceId, String journalPluginId, long keepBytes) {
   /**

@@ -12,13 +12,14 @@ import java.util.function.BiFunction;
 
 /**
  * Writes and reads the {@link RuntimeState} in a snapshot. The runtime state is the data that a
- * group keeps on behalf of its state machine, such as the time, the timers and the version of the
- * state machine. {@link SnapshotContent} embeds it in the header of each snapshot.
+ * group keeps on behalf of its state machine, such as the time, the timers (commands scheduled for
+ * later) and the version of the state machine. {@link SnapshotContent} embeds it in the header of
+ * each snapshot.
  *
  * <p>In the layout below, the number after a field's name is its size in bytes. Three fields are
- * log indexes: {@code restored-at} (the last restore or loss-of-quorum recovery), {@code
- * last-published} (the last command that published values to subscribers) and {@code started-at}
- * (the command that started the timer).
+ * log indexes: {@code restored-at} (the last restore or loss-of-quorum recovery, if there was one),
+ * {@code last-published} (the last command that published values to subscribers) and {@code
+ * started-at} (the command that started the timer).
  *
  * <p>Times are in milliseconds. The fields {@code elapsed} and {@code wall-clock} are the time of
  * the last applied entry, on the group's monotonic clock and on the wall clock. The field {@code

@@ -19,8 +19,9 @@ import java.util.Optional;
 
 /**
  * Writes and reads the content of a snapshot. The content begins with a header that holds the data
- * that the group keeps on behalf of the state machine, such as client sessions and timers. The
- * state machine's own state follows the header.
+ * that the group keeps on behalf of the state machine, such as client sessions and timers (commands
+ * that the state machine has scheduled for later). The state machine's own state follows the
+ * header.
  *
  * <pre>
  *   version   1 byte   the version of this format

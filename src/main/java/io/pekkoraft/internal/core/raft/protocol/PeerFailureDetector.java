@@ -34,7 +34,8 @@ public interface PeerFailureDetector {
 
   /**
    * Returns the uid of a peer or of its node, which is a number that changes with each restart.
-   * Returns empty if the peer is not running, or if its node has not answered recently.
+   * Returns empty if the peer is not known to be running, for example because its node has not
+   * answered recently. A peer on another node counts as running if that node answers.
    */
   OptionalLong uid(PeerId peer);
 

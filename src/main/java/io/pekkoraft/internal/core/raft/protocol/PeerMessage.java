@@ -166,7 +166,7 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * A follower's request to its leader for the read index, which the follower needs in order to
-   * answer reads (thesis §6.4).
+   * answer a read if it cannot tell that its state is recent enough (thesis §6.4).
    *
    * @param number identifies the request; the reply repeats this number
    */
@@ -186,8 +186,8 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param commitIndex the leader's commit index
    * @param round the number of the leader's current heartbeat round, which the reply repeats.
    *     Replies from a quorum prove that the sender was still the leader when that round began
-   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1), or 0 if
-   *     leases are disabled
+   * @param leaseNanos the duration of the leader's lease in nanoseconds, or 0 if leases are
+   *     disabled. For this long, the follower must not help to elect another leader (thesis §6.4.1)
    */
   record AppendEntries(
       PeerId from,

@@ -81,7 +81,10 @@ public sealed interface SelfMessage extends RaftMessage
   /** Tells a leader that its next heartbeat is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}
 
-  /** Tells a leader to check whether a timer of the state machine is due. */
+  /**
+   * Tells a leader to check whether a timer of the state machine is due. Such a timer is a command
+   * that the state machine has scheduled for later.
+   */
   record CheckTimers() implements SelfMessage {}
 
   /**

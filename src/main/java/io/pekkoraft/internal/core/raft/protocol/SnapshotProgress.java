@@ -19,7 +19,7 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * The content of a snapshot: the state of the state machine, the serialized client sessions, and
    * the runtime state. The runtime state includes the timestamp of the last applied entry, and the
-   * state machine's pending timers and version.
+   * state machine's version and pending timers (commands that it has scheduled for later).
    */
   record State(Object machineState, Bytes sessions, RuntimeState runtime) {
     /** Returns this content as the state after the entry at {@code position}. */

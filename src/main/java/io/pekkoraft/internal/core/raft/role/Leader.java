@@ -354,9 +354,9 @@ final class Leader extends Role {
   // Stepping down.
 
   /**
-   * Returns true, and publishes an event, if no quorum has answered within the maximum election
-   * timeout (thesis §6.2). The leader must then step down, because another leader may exist by now
-   * and clients need to find that leader.
+   * Returns true, and reports a {@code RaftEvent}, if no quorum has answered within the maximum
+   * election timeout (thesis §6.2). The leader must then step down, because another leader may
+   * exist by now and clients need to find that leader.
    */
   private boolean hasLostQuorum() {
     followers.adaptElectionTimeout();

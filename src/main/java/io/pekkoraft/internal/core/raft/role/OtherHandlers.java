@@ -37,7 +37,8 @@ import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
  *
  * <p>The handlers cover status requests, snapshots (§7), messages that were meant for another role,
  * and stopping the peer. This class also adds the handlers of the role's features ({@link
- * PeerFeature}), which are extensions beyond Raft such as timers and the repair of lost data.
+ * PeerFeature}), which are extensions beyond Raft such as state machine timers (commands scheduled
+ * for later) and the repair of lost data.
  */
 final class OtherHandlers {
   private final Peer peer;

@@ -140,8 +140,9 @@ record PeerInspector(
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
-    // When a timer of the state machine fires, every peer applies the timer's command, which may
-    // fail. Only the leader reports such failures, because all peers would report the same ones.
+    // A timer is a command that the state machine has scheduled for later. When it fires, every
+    // peer applies the command, which may fail. Only the leader reports such failures, because all
+    // peers would report the same ones.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }

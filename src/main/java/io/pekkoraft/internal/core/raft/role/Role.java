@@ -61,9 +61,9 @@ import org.apache.pekko.pattern.StatusReply;
  * message that relies on a change is sent with {@code outbox.sendWhenDurable}, which delays the
  * message until all earlier changes are durable.
  *
- * <p>Extensions beyond the paper and the thesis, such as state machine timers and the repair of
- * lost data, are called <em>features</em> ({@link PeerFeature}). A role notifies its features of
- * what happens, and a feature can forbid an action such as voting.
+ * <p>Extensions beyond the paper and the thesis, such as state machine timers (commands scheduled
+ * for later) and the repair of lost data, are called <em>features</em> ({@link PeerFeature}). A
+ * role notifies its features of what happens, and a feature can forbid an action such as voting.
  */
 public abstract class Role extends AbstractBehavior<RaftMessage> implements RoleStatus {
   protected final Peer peer;
@@ -141,8 +141,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     if (verdict != SenderCheck.Verdict.ACCEPT) {
       // Drop the message, for example because its sender belongs to another group or has lost its
       // disk (see SenderCheck). The verdict WITHDRAW means that the fault lies with this peer,
-      // which has lost its disk or was started with the wrong data directory, and so must not
-      // campaign or lead.
+      // which has lost its disk or was started with the wrong data directory (the directory with
+      // all of a node's stored data), and so must not campaign or lead.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();
@@ -237,7 +237,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    * Tells a pre-candidate whether this peer would vote for it. The answer changes nothing on this
    * peer, so it does not wait for the disk (thesis §9.6). In addition to the usual conditions, a
    * peer rejects pre-votes for one minimum election timeout after it has voted, because the
-   * winner's first heartbeat may still be in flight.
+   * winner's first heartbeat may still be in flight. This period ends early when the peer hears
+   * from a leader.
    */
   private void onPreVote(PreVote request) {
     var wouldDisrupt = mayHaveActiveLeader() || peer.leaderContact().hasJustVoted();

@@ -39,7 +39,10 @@ interface RoleStatus {
     return Optional.empty();
   }
 
-  /** Returns the diagnostic information that only a leader has, or empty in the other roles. */
+  /**
+   * Returns the diagnostic information that only a leader has, or empty in the other roles,
+   * including {@link InterimLeader}.
+   */
   default Optional<PeerFacts.LeaderFacts> leaderFacts() {
     return Optional.empty();
   }

@@ -19,8 +19,8 @@ import java.util.Optional;
  * role (Figure 2) are implemented in the roles themselves.
  *
  * <p>Each new role is also given its <em>features</em>, which {@link PeerFeatures} creates. A
- * feature adds behavior beyond the core Raft algorithm, such as timers or the detection of a
- * stalled disk.
+ * feature adds behavior beyond the core Raft algorithm, such as the state machine's timers
+ * (commands that are scheduled for later) or the detection of a stalled disk.
  */
 final class RoleTransitions {
   private final Peer peer;

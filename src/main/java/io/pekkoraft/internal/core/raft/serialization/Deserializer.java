@@ -96,8 +96,9 @@ public final class Deserializer implements Extension {
    * Checks that a serializer can deserialize the bytes that it has just produced, and throws the
    * serializer's exception if it cannot.
    *
-   * @return the deserialized value, or null for the library's own types, which are not checked
-   *     because the library's tests cover their serializers
+   * @return the deserialized value, or null if {@code serializer} is a {@link ManifestSerializer}.
+   *     These serializers belong to the library and are covered by its tests, so they are not
+   *     checked
    */
   public @Nullable Object requireReadable(byte[] bytes, Serializer serializer, String manifest) {
     return serializer instanceof ManifestSerializer
@@ -122,9 +123,10 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * From now on, compares every value that this actor system encodes with a Jackson serializer with
-   * its deserialized copy, and passes each difference to {@code listener}. The test kit's simulator
-   * uses this method to fail a run in a case in which a real node only logs a warning.
+   * From now on, compares every value that a {@link PekkoCommandCodec} of this actor system encodes
+   * with a Jackson serializer with its deserialized copy, and passes each difference to {@code
+   * listener}. The test kit's simulator uses this method to fail a run in a case in which a real
+   * node only logs a warning.
    */
   public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
     changedValues.reportAllTo(listener);

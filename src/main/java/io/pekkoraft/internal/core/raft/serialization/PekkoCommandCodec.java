@@ -105,9 +105,9 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   /**
-   * Returns true if the value has one of the library's own types. The library's tests cover the
-   * serializers of these types, so a caller does not need to check that the value can be
-   * serialized.
+   * Returns true if the value's serializer is a {@link ManifestSerializer}, which handles only the
+   * library's own types. The library's tests cover these serializers, so a caller does not need to
+   * check that the value can be serialized.
    */
   public boolean isOwnType(Object value) {
     return deserializer.declaredResults().serializer().hasBinding(value)

@@ -38,9 +38,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The Jackson CBOR configuration for the Java records that Pekko Raft itself stores on disk or
- * sends between nodes. Fields are stored by name. A reader ignores unknown fields, but rejects a
- * record in which a known field is missing.
+ * The Jackson CBOR configuration for Java records that Pekko Raft itself stores on disk or sends
+ * between nodes, such as the messages between peers. Fields are stored by name. By default, a
+ * reader ignores unknown fields, but rejects a record in which a known field is missing.
  *
  * <p>Therefore, never add a field to an existing record, because data written by an earlier version
  * would become unreadable. Add a new record instead, and keep the old record readable. The new

@@ -1,6 +1,6 @@
 /**
  * Serialization of the data that Raft peers send and store. The library's own peer messages and
- * peer events (the changes that a peer writes to its journal) are serialized as CBOR, with
+ * most peer events (the changes that a peer writes to its journal) are serialized as CBOR, with
  * manifests that do not depend on class names. The application's commands and results are
  * serialized with the application's Pekko serializers. The Raft paper does not prescribe a format.
  */

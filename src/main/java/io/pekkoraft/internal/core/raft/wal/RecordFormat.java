@@ -42,8 +42,9 @@ final class RecordFormat {
   /**
    * Encodes an event as a record.
    *
-   * @throws IllegalArgumentException if the event's persistence id, its writer id or one of its
-   *     manifests is longer than 65535 bytes, or contains an unpaired surrogate
+   * @throws IllegalArgumentException if the event's persistence id, its writer id (Pekko's {@code
+   *     writerUuid}) or one of its manifests is longer than 65535 bytes, or contains an unpaired
+   *     surrogate
    */
   static LogRecord event(WalEvent event) {
     byte[] writer = encodeText(event.writer());

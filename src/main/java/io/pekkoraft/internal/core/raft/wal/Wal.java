@@ -225,8 +225,8 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Returns true if any event of the persistence id has ever been written, even if it has since
-   * been deleted. Does not wait for writes in progress.
+   * Returns true if the log has a record of any event of the persistence id, even if the event has
+   * since been deleted. Does not wait for writes in progress.
    */
   boolean hasEverStored(String persistenceId) {
     return log.index().highestSequenceNr(persistenceId) > 0;

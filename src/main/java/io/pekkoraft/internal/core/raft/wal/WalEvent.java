@@ -6,7 +6,9 @@ import java.util.Optional;
 /**
  * An event of a persistent actor, in the serialized form in which the embedded journal stores it.
  *
- * @param timestamp the time at which the event was persisted, in milliseconds since the epoch
+ * @param timestamp the timestamp of Pekko's {@code PersistentRepr}, in milliseconds since the
+ *     epoch. The journal stores the value that it receives, and does not set it to the time of the
+ *     write
  * @param writer Pekko's {@code writerUuid}, which identifies the actor instance that wrote the
  *     event
  * @param adapterManifest the manifest that is passed to the event adapter on replay, or an empty

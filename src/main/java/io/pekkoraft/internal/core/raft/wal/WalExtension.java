@@ -174,9 +174,9 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Returns true if any event of the persistence id has ever been stored, even if it has since been
-   * deleted. Blocks while the WAL is being reopened after a failure. Throws the same exceptions as
-   * {@link #open}.
+   * Returns true if the journal has a record of any event of the persistence id, even if the event
+   * has since been deleted. Blocks while the WAL is being reopened after a failure. Throws the same
+   * exceptions as {@link #open}.
    *
    * @throws CompletionException if the WAL has failed and cannot be reopened
    */

@@ -174,7 +174,7 @@ public final class HeartbeatCoalescer {
      * Removes the recorded heartbeat that an outbound message answers, if there is such a
      * heartbeat.
      *
-     * @return true if the message is the first reply to a coalesced heartbeat
+     * @return true if a heartbeat was removed, in which case the reply may be coalesced
      */
     public synchronized boolean removeIfAnsweredBy(PeerDelivery delivery) {
       return delivery.message() instanceof AppendAccepted reply

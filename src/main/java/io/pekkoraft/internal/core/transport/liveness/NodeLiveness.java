@@ -14,12 +14,12 @@ import org.apache.pekko.actor.Address;
 /**
  * Decides which nodes are reachable, based on the pongs with which they answer pings. This class
  * holds the state and the rules of {@link NodeFailureDetector}. It performs no I/O, and its methods
- * return the events that the detector must publish.
+ * return the events that the detector must pass to its listeners.
  *
- * <p>A node is reachable while its latest pong is recent enough. The age of a pong is measured from
- * the time at which the ping was sent, so that a pong that was delayed for a long time does not
- * make a node count as reachable. Each pong carries the node's uid, which changes when the node
- * restarts.
+ * <p>A node is reachable while its latest pong is recent enough, unless it has since announced its
+ * shutdown or exited. The age of a pong is measured from the time at which the ping was sent, so
+ * that a pong that was delayed for a long time does not make a node count as reachable. Each pong
+ * carries the node's uid, which changes when the node restarts.
  *
  * <p>All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
@@ -64,8 +64,8 @@ final class NodeLiveness {
   }
 
   /**
-   * Records a pong, unless the pong is too old, is out of order, or comes from a process that has
-   * announced its shutdown.
+   * Records a pong, unless the pong is too old, is dated in the future, is out of order, or comes
+   * from a process that has announced its shutdown.
    *
    * @return the resulting events. If the uid shows that a reachable node has restarted, these are
    *     {@code Unreachable} followed by {@code Reachable}

@@ -546,7 +546,10 @@ public final class RaftNode implements Extension {
     return nodeFailureDetector.hasEnded(node, uid);
   }
 
-  /** Returns true if the given node answers pings, or is this node. */
+  /**
+   * Returns true if the given node is this node, or if it answers pings and has not announced its
+   * shutdown.
+   */
   public boolean isReachable(Address node) {
     return node.equals(address) || uidOf(node).isPresent();
   }

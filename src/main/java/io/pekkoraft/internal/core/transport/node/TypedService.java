@@ -21,9 +21,10 @@ import org.apache.pekko.pattern.StatusReply;
  * sharded entity types it runs.
  *
  * <p>Requests and replies are serialized as CBOR. They carry the sender's logical clock, so that
- * the event store orders the receiver's later writes after all writes that the sender knew of (see
- * {@link ClockedCalls}). If the reply type is {@code byte[]}, the reply is bulk data: it is sent
- * unencoded, and the logical clock is not exchanged.
+ * the event store (the library's replicated Pekko Persistence journal) orders the receiver's later
+ * writes after all writes that the sender knew of (see {@link ClockedCalls}). If the reply type is
+ * {@code byte[]}, the reply is bulk data: it is sent unencoded, and the logical clock is not
+ * exchanged.
  *
  * <p>This class is meant for administrative requests. It starts an additional timer for each call,
  * which would be too expensive for writes. Thread-safe.

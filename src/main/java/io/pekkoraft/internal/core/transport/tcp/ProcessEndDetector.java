@@ -20,14 +20,17 @@ final class ProcessEndDetector {
   /** The number of open connections from each node. */
   private final Map<String, Integer> inboundCounts = new HashMap<>();
 
-  /** The nodes that have refused the last connection attempt, keyed by their address as text. */
+  /**
+   * The nodes that have refused a connection attempt and have not accepted one since, keyed by
+   * their address as text.
+   */
   private final Map<String, Address> refusingNodes = new HashMap<>();
 
   /**
    * Creates a detector.
    *
-   * @param onEnd called with each node whose process has exited. It may be called more than once
-   *     for the same node
+   * @param onEnd called when the detector concludes that a node's process has exited. It may be
+   *     called more than once for the same node
    */
   ProcessEndDetector(Consumer<Address> onEnd) {
     this.onEnd = onEnd;
@@ -39,7 +42,8 @@ final class ProcessEndDetector {
   }
 
   /**
-   * Records that a connection from another node has closed. All messages on it have been received.
+   * Records that a connection from another node has closed. No further messages will arrive on that
+   * connection.
    */
   void inboundClosed(String from) {
     Address endedNode;

@@ -26,9 +26,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * persistence id, and appends their events to the event store.
  *
  * <p>Pekko distinguishes a rejected write from a failed write, and a rejection promises that
- * nothing was stored. A write is therefore reported as rejected only for an error that every
- * attempt would run into, namely if the write cannot be serialized or is too large. Any other error
- * fails the whole call.
+ * nothing was stored. A write is therefore reported as rejected only if it cannot be serialized or
+ * is too large. Any other error fails the whole call.
  *
  * <p>The steps of a call may run on different threads. But each step starts only when the previous
  * step has completed, so the fields need no lock. Every code path must reach {@link #end}, because

@@ -11,9 +11,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Replays the events of an entity page by page for {@link ReplicatedJournal}. If events are deleted
- * while the replay is running, the replay fails instead of omitting them, because Pekko would not
- * notice the missing events and would recover a wrong state.
+ * Replays the events of an entity page by page for {@link ReplicatedJournal}. If events that it has
+ * not read yet are deleted between two pages, the replay fails instead of omitting them, because
+ * Pekko would not notice the missing events and would recover a wrong state.
  *
  * @param executor the executor that runs {@code consumer}
  */
@@ -50,7 +50,8 @@ record PagedReplay(
 
   /**
    * Reads and delivers the next page, if there is one. Each page is read at a different time, so a
-   * deletion may take effect between two pages. The replay fails in that case.
+   * deletion may take effect between two pages. The replay fails if that deletion includes events
+   * that it has not read yet.
    */
   private CompletionStage<Void> continueAfter(Replay range, EventPage page) {
     var left = range.max() - page.events().size();

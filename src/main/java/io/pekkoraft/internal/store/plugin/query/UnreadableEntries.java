@@ -78,8 +78,8 @@ final class UnreadableEntries<T>
   }
 
   /**
-   * Returns normally if the unreadable entry is to be skipped, and throws otherwise. A query reads
-   * the entries of many persistence ids, so the exception identifies the entry.
+   * Returns normally if the unreadable entry is to be skipped, and throws otherwise. A query may
+   * read the entries of many persistence ids, so the exception identifies the entry.
    */
   private void skipOrThrow(Entry entry, Throwable cause, Optional<QueryObserver> observer) {
     var name = SkipList.nameOf(entry.persistenceId(), entry.number());

@@ -21,7 +21,7 @@ import org.slf4j.event.Level;
  * whose states have diverged, for example because a command handler is not deterministic. This
  * feature runs on every peer, and {@link LeaderDigests} compares the results on the leader.
  *
- * <p>A digest is always computed right after a no-op entry has been applied. All peers apply the
+ * <p>A digest is computed only right after a no-op entry has been applied. All peers apply the
  * no-op at the same index, so their states must be equal at that point.
  */
 public final class ConsistencyCheck implements PeerFeature {

@@ -14,7 +14,8 @@ import java.time.Duration;
 /**
  * Detects that the peer's own disk is stalled, which means that a write to the peer's journal
  * (which stores its term, vote and log) has been pending for longer than the setting {@code
- * disk-timeout}. While the disk is stalled, the peer neither campaigns nor leads.
+ * disk-timeout}. While the disk is stalled, the peer does not campaign, and a leader transfers
+ * leadership or steps down.
  *
  * <p>A timer checks the pending write periodically. The timer is not restarted for each write,
  * because most writes complete long before it expires. If the timer fires late, the delay is not

@@ -17,8 +17,8 @@ import java.util.TreeSet;
  * leader: in a new group, and after the leader's process has stopped.
  *
  * <p>To avoid a split vote, each voter waits for a different time, so that the voters become
- * candidates one after the other. The order depends on the group's name, so that no single node
- * becomes the leader of all groups.
+ * candidates one after the other. The order depends on the group's name, so that different groups
+ * tend to elect leaders on different nodes.
  */
 public record StaggeredElection(
     PeerContext context, PeerState state, LeaderContact leaderContact, ElectionTimer timer) {

@@ -32,9 +32,9 @@ import org.slf4j.event.Level;
  * that the state machine has recently published. This feature is active in every role, so followers
  * serve subscribers too.
  *
- * <p>A poll that finds no new values waits until values are published or a timer expires (long
- * polling). The peer keeps no other state about a subscriber, so a subscriber that does not poll
- * uses no resources.
+ * <p>A poll that finds no new values normally waits until values are published or a timer expires
+ * (long polling). The peer keeps no other state about a subscriber, so a subscriber that does not
+ * poll uses no resources.
  */
 public final class NotificationPolls implements PeerFeature {
   private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();

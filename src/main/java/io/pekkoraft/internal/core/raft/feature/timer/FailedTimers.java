@@ -17,13 +17,15 @@ import java.util.Map;
 
 /**
  * Remembers the state machine timers whose commands have failed, so that the peer's status can
- * report them. No client receives the result of a timer's command, so a failure would otherwise go
- * unnoticed. For example, a task is periodic if the handler of its timer's command starts the timer
- * again. If that handler throws an exception, the task never runs again.
+ * report them. Such a timer holds a command that the state machine has scheduled for later. No
+ * client receives the result of a timer's command, so a failure would otherwise go unnoticed. For
+ * example, a task is periodic if the handler of its timer's command starts the timer again. If that
+ * handler throws an exception, the task never runs again.
  *
  * <p>Every peer records the failures while it applies the log, so a new leader can report them too.
  * A failure is reported until a timer of the same name has fired successfully, but for at most one
- * day, because many timer names are never used again. The failures are not stored in snapshots.
+ * day, because many timer names are never used again. Only the latest {@link #MAX_REPORTED}
+ * failures are kept, and they are not stored in snapshots.
  */
 public final class FailedTimers implements PeerFeature {
   private static final int MAX_REPORTED = 10;

@@ -4,8 +4,9 @@ import io.pekkoraft.RaftException.CommandFailed;
 
 /**
  * Creates the errors for a committed command whose effect all peers reject, for example because the
- * effect would exceed the maximum number of timers. The effect is what the command handler returns:
- * the new state, the result, the timer changes and the published values.
+ * effect would exceed the maximum number of timers (commands that are scheduled for later). The
+ * effect is what the command handler returns: the new state, the result, the timer changes and the
+ * values to publish to subscribers.
  *
  * <p>A rejected command stays in the log, and each replay of the log decides again whether to
  * reject it. The decision must therefore not depend on a serializer. Otherwise a later release

@@ -9,9 +9,9 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
 /**
  * The replicated state that the library maintains on behalf of a state machine, apart from the
- * client sessions: the group's time, the pending timers and the state machine version. The {@link
- * Applier} updates this state as it applies entries, and snapshots store it next to the
- * application's state. Instances are immutable.
+ * client sessions: the group's time, the pending timers (commands that are scheduled for later) and
+ * the state machine version. The {@link Applier} updates this state as it applies entries, and
+ * snapshots store it next to the application's state. Instances are immutable.
  *
  * @param stamp the timestamp of the last applied entry
  * @param sessionMillis the total time for which the group has had a leader, in milliseconds, as

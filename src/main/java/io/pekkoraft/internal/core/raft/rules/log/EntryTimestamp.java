@@ -6,8 +6,8 @@ package io.pekkoraft.internal.core.raft.rules.log;
  *
  * <p>To save space, a leader adds a timestamp only to its first entry and then to the first entry
  * of each millisecond. An entry without a timestamp has the same time as the entry before it. An
- * entry that fires a state machine's timer always has a timestamp if the timer was set for a
- * wall-clock instant.
+ * entry that fires a state machine's timer (a command that was scheduled for later) always has a
+ * timestamp if the timer was set for a wall-clock instant.
  *
  * @param elapsedMillis the time that the group's successive leaders have measured with their
  *     monotonic clocks, in milliseconds (see {@code ElapsedClock}). Timer delays and session expiry

@@ -55,8 +55,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      */
     SKIP(7),
     /**
-     * Fires a timer of the state machine, which applies the timer's command. The entry does nothing
-     * if an earlier entry has cancelled or restarted the timer.
+     * Fires a timer of the state machine, which applies the command that the state machine has
+     * scheduled with that timer. The entry does nothing if an earlier entry has cancelled or
+     * restarted the timer.
      */
     TIMER(8),
     /**

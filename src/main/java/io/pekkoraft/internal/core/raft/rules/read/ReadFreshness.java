@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadFreshness {
   /**
-   * The newest confirmed read index that the peer has applied, or null if there is none yet. The
-   * peer's state includes every write that was acknowledged before the time of this proof.
+   * The newest confirmed read index that the peer is known to have applied, or null if there is
+   * none yet. The peer's state includes every write that was acknowledged before the time of this
+   * proof.
    */
   private @Nullable Proof reached;
 

@@ -167,8 +167,9 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Returns the start time of the newest confirmed round, in nanoseconds. Until a round has been
-   * confirmed, returns the time at which this peer won the election.
+   * Returns the start time of the newest confirmed round, in nanoseconds, or an earlier time if
+   * that start time was not kept. Until a round has been confirmed, returns the time at which this
+   * peer won the election.
    */
   public long confirmedRoundStart() {
     return confirmedRoundStart;

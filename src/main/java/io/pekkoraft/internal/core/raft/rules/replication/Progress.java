@@ -65,7 +65,7 @@ public final class Progress {
 
   /**
    * True if the leader sends only heartbeats and no entries to the follower, because the follower's
-   * disk is full.
+   * disk is nearly full.
    */
   private boolean isPaused;
 

@@ -97,7 +97,8 @@ public final class QuorumFirst {
   }
 
   /**
-   * Returns true if the leader sends new entries to {@code follower} only with the next heartbeat.
+   * Returns true if {@code follower} is deferred, so that it normally receives new entries only
+   * with the next heartbeat.
    */
   public boolean isDeferred(PeerId follower) {
     return deferred.contains(follower);

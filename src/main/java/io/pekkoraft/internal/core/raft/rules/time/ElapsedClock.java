@@ -3,9 +3,9 @@ package io.pekkoraft.internal.core.raft.rules.time;
 import java.util.function.LongSupplier;
 
 /**
- * A peer's estimate of its group's <em>elapsed time</em>, the monotonic time on which timer delays
- * are based. The estimate is a lower bound. While the peer is the leader, it writes the value of
- * this clock into log entries as their entry timestamp.
+ * A peer's estimate of its group's <em>elapsed time</em>, the monotonic time in which the delay of
+ * a state machine's {@link Timer} is measured. The estimate is a lower bound. While the peer is the
+ * leader, it writes the value of this clock into log entries as their entry timestamp.
  *
  * <p>A wall clock cannot measure a delay, because it can jump, and the monotonic clocks of two
  * peers cannot be compared. However, a peer always receives an entry after the leader has assigned
@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
  *
  * <p>For example, if a follower receives the timestamp 5000 ms and is elected 700 ms later, its
  * first entry has the timestamp 5700 ms. A change of leader thus loses only the transmission delay
- * of one message, and the difference between two timestamps never exceeds the time that has
- * actually passed.
+ * of one message. Apart from rounding and clock drift, the difference between two timestamps never
+ * exceeds the time that has actually passed.
  */
 public final class ElapsedClock {
   private static final long NANOS_PER_MILLI = 1_000_000;

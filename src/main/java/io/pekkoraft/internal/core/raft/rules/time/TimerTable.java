@@ -15,9 +15,10 @@ import scala.math.Ordering;
 import scala.math.Ordering$;
 
 /**
- * The pending timers of a group's state machine, ordered first by the clock on which their deadline
- * is measured ({@link Timer.Clock}) and then by the deadline. The leader uses the table to find the
- * timers that are due.
+ * The pending timers of a group's state machine. Each {@link Timer} holds a command that all peers
+ * apply once its deadline has passed. The timers are ordered first by the clock on which their
+ * deadline is measured ({@link Timer.Clock}) and then by the deadline. The leader uses the table to
+ * find the timers that are due.
  *
  * <p>The table is immutable. A change takes logarithmic time and returns a new table that shares
  * most of its structure with the old table. A snapshot can therefore capture any number of timers
