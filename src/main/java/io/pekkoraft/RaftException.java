@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}:
- *       the request had no effect.
+ *       the request had no effect. The one exception is a {@code ChangeRefused} with the reason
+ *       {@code FAILED}, whose change may have been carried out in part.
  *   <li>{@link OutcomeUnknown}: the request may or may not have taken effect.
  *   <li>{@link CommandFailed}: the request failed without changing the state, usually because the
  *       application's code threw an exception.

@@ -138,8 +138,9 @@ final class World {
 
   /**
    * Moves the queued tasks that a node cannot run yet from the run queue to the node's parked tasks
-   * (see {@link Node#park}). A paused node runs no tasks at all. A busy node still runs timers and
-   * callbacks, but no actor's mailbox.
+   * (see {@link Node#park}). A paused node runs no tasks at all. A node that is busy for a
+   * simulated duration (see {@link Node#keepBusyUntil}) still runs timers and callbacks, but no
+   * actor's mailbox.
    */
   void parkAll(Node node) {
     runnable.removeIf(task -> task.node() == node && node.park(task.body()));

@@ -17,9 +17,10 @@ import java.util.Optional;
 final class ErasureMark {
   /**
    * The placeholder for the time of a deletion whose timestamp was not trusted, for example because
-   * a majority of the nodes did not confirm it. If the mark is in the future, as can happen when a
-   * clock was ahead, the age of the deletion is unknown, so the erasure starts without waiting for
-   * the usual deadline. This placeholder is in the far future in order to have the same effect.
+   * the clocks of a majority of the nodes did not agree with that timestamp (see {@code
+   * ClusterClock}). If the mark is in the future, as can happen when a clock was ahead, the age of
+   * the deletion is unknown, so the erasure starts without waiting for the usual deadline. This
+   * placeholder is in the far future in order to have the same effect.
    */
   private static final Instant UNKNOWN = Instant.ofEpochMilli(Long.MAX_VALUE);
 
