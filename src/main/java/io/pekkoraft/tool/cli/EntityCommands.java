@@ -295,7 +295,9 @@ final class EntityCommands {
         names = "--time",
         paramLabel = "TIME",
         converter = ArchiveCommands.Time.class,
-        description = "Reads the entity from the archive, as it was at this time. Requires an ID.")
+        description =
+            "Reads the entity from the archive (the continuous backup), as it was at this time."
+                + " Requires an ID.")
     private Instant time;
 
     @Option(names = "--tag", paramLabel = "TAG", description = "Only events with this tag.")
