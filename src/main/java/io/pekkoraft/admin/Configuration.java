@@ -291,9 +291,9 @@ public record Configuration(
           ChangeRefused.Reason.TOO_MANY_PEERS,
           "During the change "
               + all.size()
-              + " peers would receive the log; at most "
+              + " peers would receive the log, but the limit is "
               + MAX_PEERS
-              + " can. Add fewer peers, or first remove others in a separate change.");
+              + ". Add fewer peers, or first remove other peers in a separate change.");
     }
     var outgoing = newVoters.equals(voters) ? PeerId.setOf() : voters;
     return new Configuration(newVoters, outgoing, newLearners, incarnationsOf(all));

@@ -326,7 +326,8 @@ public sealed interface RaftEvent {
     public String description() {
       return "has lost its disk or was started with another data directory: peer "
           + reporter
-          + " knows it under another incarnation. Until this is corrected, "
+          + " knows it under another incarnation (the id of its stored data). Until this is"
+          + " corrected, "
           + peer
           + " neither votes nor leads. Restart it with its former data directory. If that directory"
           + " is lost, remove "

@@ -51,9 +51,9 @@ public final class LeaderActor {
     var key = peers.group() + "/" + name;
     if (!names.taken.add(key)) {
       throw new IllegalStateException(
-          "This actor system already has the leader's actor "
+          "This actor system already has an actor registered with spawnWhileLeader under the name "
               + key
-              + ". Stop that one first, or choose another name.");
+              + ". Stop its LeaderActor first, or choose another name.");
     }
     Runnable whenStopped =
         () -> {

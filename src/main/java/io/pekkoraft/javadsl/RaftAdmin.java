@@ -402,10 +402,11 @@ public final class RaftAdmin {
   private void requireNotPlaced() {
     if (isPlaced) {
       throw new IllegalStateException(
-          "The placement chooses and runs the peers of the machine group "
+          "The placement chooses and runs the peers of a group that was started with ClusterRaft,"
+              + " so you can't manage the peers of group "
               + name()
               + ". Start another node to make room for replicas, or use `pekko-raft ctl drain` to"
-              + " move them away.");
+              + " move the replicas off a node.");
     }
   }
 

@@ -86,7 +86,8 @@ public final class RaftLease extends Lease {
     var earlier = LOCKS.apply(system).locks().compareAndExchange(null, locks);
     if (earlier != null && earlier != locks) {
       throw new IllegalStateException(
-          "RaftLease.init was called with other locks before. Call it once for an actor system.");
+          "RaftLease.init was already called with a different Locks instance. Call it only once per"
+              + " actor system.");
     }
   }
 
@@ -100,10 +101,11 @@ public final class RaftLease extends Lease {
         && config.hasPath(section + ".lease-class")
         && config.getString(section + ".lease-class").equals(RaftLease.class.getName())) {
       throw new IllegalArgumentException(
-          "The split brain resolver's strategy lease-majority can't use RaftLease: its arbiter must"
-              + " be outside the cluster, and the peers of the locks are split with the cluster."
-              + " Use the downing of include classpath(\"pekko-raft\"), in which a Raft quorum"
-              + " decides, or another "
+          "The split brain resolver's strategy lease-majority can't use RaftLease: the lease must"
+              + " be stored outside the cluster, because a network partition of the cluster also"
+              + " splits the Raft group that stores the locks. Use the downing provider that"
+              + " include classpath(\"pekko-raft\") configures, in which a Raft quorum decides, or"
+              + " choose another "
               + RESOLVER
               + "active-strategy.");
     }
@@ -139,7 +141,8 @@ public final class RaftLease extends Lease {
       throw new IllegalStateException(
           "The lease "
               + settings.leaseName()
-              + " has no locks. Call RaftLease.init(system, locks) when the node starts.");
+              + " can't be acquired, because no Locks instance is registered for this actor system."
+              + " Call RaftLease.init(system, locks) when the node starts.");
     }
     return locks
         .withTimeToLive(settings.timeoutSettings().getHeartbeatTimeout())

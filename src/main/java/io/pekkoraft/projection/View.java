@@ -51,7 +51,7 @@ public final class View<R> {
     this.version = version;
     if (tables().stream().mapToInt(it -> it.indexes().size()).sum() > MAX_INDEXES) {
       throw new IllegalArgumentException(
-          "The tables of view " + name + " may have " + MAX_INDEXES + " indexes together.");
+          "The tables of view " + name + " may have at most " + MAX_INDEXES + " indexes in total.");
     }
   }
 
@@ -93,11 +93,11 @@ public final class View<R> {
       throw new IllegalArgumentException(
           "View "
               + name
-              + " can't get "
+              + " can't add "
               + table
-              + ": it may have "
+              + ": a view may have at most "
               + MAX_NAMED_TABLES
-              + " tables with different names, and has "
+              + " named tables, and their names must be unique. The view already has "
               + tables()
               + ".");
     }
@@ -182,7 +182,10 @@ public final class View<R> {
     return unnamed.orElseThrow(
         () ->
             new IllegalStateException(
-                "View " + name + " has only named tables. Call this method of a ViewTable."));
+                "View "
+                    + name
+                    + " has only named tables. Call this method on one of its ViewTables instead of"
+                    + " on the view."));
   }
 
   @Override

@@ -129,7 +129,8 @@ public final class ViewQuery<R, V> {
   public ViewQuery<R, V> startingWith(V prefix) {
     if (!(prefix instanceof String)) {
       throw new IllegalArgumentException(
-          "Only a text has a prefix. Use atLeast and below, or within for a compound key.");
+          "startingWith() requires a String. Use atLeast() and below() to select a range of other"
+              + " values, or within() to match the first parts of a compound key.");
     }
     return and(Operator.PREFIX, prefix);
   }
@@ -181,7 +182,8 @@ public final class ViewQuery<R, V> {
               + (position + 1)
               + " can't be compared with a "
               + value.getClass().getName()
-              + ". Fix the first parts with within, and give conditions for the next.");
+              + ". Each value must have the type of its part. Pass the values of the first parts to"
+              + " within(); conditions then apply to the next part.");
     }
     return ValueType.normalized(value);
   }

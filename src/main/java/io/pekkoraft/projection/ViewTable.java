@@ -68,9 +68,9 @@ public final class ViewTable<R> {
     var types = Stream.of(parts).flatMap(part -> ValueType.of(part).stream()).toList();
     if (types.size() != parts.length || types.isEmpty() || types.size() > KeyType.MAX_PARTS) {
       throw new IllegalArgumentException(
-          "A key has 1 to "
+          "A key must have 1 to "
               + KeyType.MAX_PARTS
-              + " parts, each a String, a number or an Instant, but not "
+              + " parts, each a String, a number or an Instant, but the given types were "
               + List.of(parts)
               + ".");
     }
@@ -95,9 +95,9 @@ public final class ViewTable<R> {
               + index.name()
               + " can't be added to "
               + this
-              + ", which may have "
+              + ": a table may have at most "
               + MAX_INDEXES
-              + " indexes with different names, and has "
+              + " indexes, and their names must be unique. The table already has "
               + indexes
               + ".");
     }

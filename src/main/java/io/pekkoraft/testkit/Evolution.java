@@ -268,8 +268,8 @@ public final class Evolution<State> {
                 serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
           problems.add(
               file.getFileName()
-                  + " leads to another state, so peers of the old and the new version would"
-                  + " diverge: "
+                  + " leads to a different state than was recorded, so peers of the old and the new"
+                  + " version would diverge: "
                   + computed
                   + " instead of "
                   + recorded);
@@ -289,8 +289,8 @@ public final class Evolution<State> {
       if (recorded != null && !computedLines.equals(recordedLines) && !computed.equals(recorded)) {
         problems.add(
             file.getFileName()
-                + ": the command has other timers or published values, so peers of the old and the"
-                + " new version would diverge: "
+                + ": the command produces different timers or published values than were recorded,"
+                + " so peers of the old and the new version would diverge: "
                 + computed
                 + " instead of "
                 + recorded);

@@ -66,7 +66,7 @@ final class FinalCheck {
     var deadline = cluster.time().plus(timers.onSlowestClock(AWAITED_DELAY.multipliedBy(2)));
     for (var timer : awaited) {
       cluster.await(
-          "each timer that is not cancelled fires, also " + timer.start(),
+          "each timer that is not cancelled fires, including " + timer.start(),
           deadline.minus(cluster.time()),
           () -> !timers.isPending(timer));
     }

@@ -148,7 +148,7 @@ final class LogOrderCheck {
               + from
               + " to "
               + through
-              + ", but none of them gives this result",
+              + ", but no state in that range gives this result",
           read.request(),
           read.returned());
     }

@@ -33,7 +33,8 @@ final class NotificationOracle {
   void published(SerializedNotification values) {
     violations.require(
         values.size() <= SerializedNotification.MAX_BYTES,
-        "the values of a command fit into %s bytes: those at index %s have %s",
+        "the values that a command publishes fit into %s bytes: the values at index %s have %s"
+            + " bytes",
         SerializedNotification.MAX_BYTES,
         values.index(),
         values.size());
@@ -58,8 +59,8 @@ final class NotificationOracle {
   void opened(PeerId subscriber, LogIndex after, LogIndex publishedBefore) {
     violations.require(
         after.isAtLeast(publishedBefore),
-        "a subscription from now on has no earlier values: %s begins after index %s, but index %s"
-            + " was applied before it started",
+        "a subscription without a start index receives no earlier values: %s begins after index %s,"
+            + " but index %s was applied before the subscriber started",
         subscriber,
         after,
         publishedBefore);
@@ -111,8 +112,8 @@ final class NotificationOracle {
           };
       violations.require(
           hasCause,
-          "a subscriber fails only for a cause: the last values have index %s, and %s at index %s"
-              + " fails with %s",
+          "a subscriber fails only for a valid reason: the last published values have index %s, and"
+              + " %s at index %s fails with %s",
           lastPublished(),
           subscriber,
           position,

@@ -207,7 +207,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
           .apply(effect.timers(), context.index(), RuntimeState.INITIAL);
       return true;
     } catch (Applier.CannotApplyException e) {
-      oracles.effectNotSerializable(command, "a peer would stop applying. " + e.getMessage());
+      oracles.effectNotSerializable(
+          command, "a peer would stop applying its log. " + e.getMessage());
       return false;
     }
   }

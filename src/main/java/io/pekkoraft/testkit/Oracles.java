@@ -301,8 +301,8 @@ final class Oracles {
           !(event instanceof PeerEvent.Completeness recorded)
               || recorded.isComplete()
               || disks.of(peer).isIncomplete(),
-          "a leader counts only entries that a follower has acknowledged to it: %s lacks such an"
-              + " entry, although it has lost nothing",
+          "a leader counts only entries that a follower has acknowledged to it: %s is marked as"
+              + " missing an acknowledged entry, although its disk has lost no writes",
           peer);
       logs.synced(peer, event);
       requireBoundedLog(peer);
@@ -365,8 +365,8 @@ final class Oracles {
   void requireSupported(PeerId peer, StateMachine<?> machine, CommandContext context) {
     violations.require(
         context.version() >= machine.oldestVersion(),
-        "a peer applies no command of a dropped version: the oldest version of %s is %d, and it"
-            + " applies %s",
+        "a peer applies no command of a dropped version: the oldest version that %s implements is"
+            + " %d, but it applies %s",
         peer,
         machine.oldestVersion(),
         context);

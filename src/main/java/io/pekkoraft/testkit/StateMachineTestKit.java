@@ -295,7 +295,7 @@ public final class StateMachineTestKit<State> {
         log, applied -> true, (index, applied, outcome) -> outcomes.add(outcome));
     if (applier.failedEntry().isPresent()) {
       throw new AssertionError(
-          "A peer would stop applying: " + applier.failedEntry().get().reason());
+          "A peer would stop applying its log: " + applier.failedEntry().get().reason());
     }
     var loss = applier.notifications().lastLoss().filter(it -> it.index().equals(log.lastIndex()));
     if (loss.isPresent()) {

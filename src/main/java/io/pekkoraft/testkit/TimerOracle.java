@@ -81,7 +81,8 @@ final class TimerOracle {
     var receivedAt = readAtNanos.get(applied.context().timestamp());
     violations.require(
         receivedAt != null,
-        "a timestamp comes from a leader's wall clock: none showed that of %s",
+        "a timestamp comes from a leader's wall clock: no peer's clock has shown the timestamp of"
+            + " %s",
         applied.context());
     for (var change : applied.effect().map(Effect::timers).orElse(List.of())) {
       pending.remove(change.name());

@@ -335,7 +335,7 @@ final class World {
     } catch (RuntimeException | AssertionError e) {
       fail(e);
     } catch (Throwable e) {
-      fail(new AssertionError(task.node() + " was ended by " + e, e));
+      fail(new AssertionError(task.node() + " was terminated by " + e, e));
     } finally {
       runningTasks--;
     }

@@ -41,7 +41,7 @@ class ShopFoundingTest {
           .contains("1 of 3 nodes is down: n1")
           .containsPattern("n1 +none ")
           .containsPattern("n2 +member ")
-          .doesNotContain("a new one replaces it");
+          .doesNotContain("a new Pekko Cluster replaces that cluster");
       cluster.start(1);
       cluster.poll(
           () -> cluster.node(1).ctl("status").out(),

@@ -153,7 +153,7 @@ class UnfitSourcesTest extends ProjectionFixture {
 
       late.complete("1");
 
-      assertThat(awaitFailure()).contains("mapAsyncUnordered", "Rebuild it");
+      assertThat(awaitFailure()).contains("mapAsyncUnordered", "then rebuild the projection");
       assertThat(isIncomplete()).isTrue();
       drop();
     }

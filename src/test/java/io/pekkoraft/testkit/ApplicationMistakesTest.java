@@ -182,7 +182,7 @@ class ApplicationMistakesTest {
                   Simulation.of(() -> new ThrowingMachine(error, true))
                       .run(cluster -> cluster.runFor(Duration.ofSeconds(1))),
               error.toString())
-          .hasMessageMatching("(?s).*p\\d.1 (stopped by itself|was ended by).*on purpose.*");
+          .hasMessageMatching("(?s).*p\\d.1 (stopped by itself|was terminated by).*on purpose.*");
     }
   }
 }

@@ -201,7 +201,7 @@ class EvolutionTest {
     Evolution.of(new Sum(1)).record(recorded, new Raise(1), new Raise(41));
     Evolution.of(new Sum(1)).replay(recorded);
     assertThatThrownBy(() -> Evolution.of(new Sum(2)).replay(recorded))
-        .hasMessageContaining("001-Raise.input leads to another state")
+        .hasMessageContaining("001-Raise.input leads to a different state")
         .hasMessageContaining("2 instead of 1");
   }
 
@@ -324,7 +324,7 @@ class EvolutionTest {
 
     Evolution.of(new Reminders(3, version -> version == 2 ? 24 : 12)).replay(recorded);
     assertThatThrownBy(() -> Evolution.of(new Reminders(3, version -> 12)).replay(recorded))
-        .hasMessageContainingAll("other timers", "PT12H", "PT24H");
+        .hasMessageContainingAll("different timers", "PT12H", "PT24H");
     assertThatThrownBy(() -> Evolution.of(new Reminders(1, version -> 24)).replay(recorded))
         .hasMessageContaining("must never decrease");
   }

@@ -18,7 +18,7 @@ final class HealthRules {
   private static final Problem JUST_STARTED =
       Problem.of(
           Kind.JUST_STARTED,
-          "This node has just started, and waits for the answers of the others.");
+          "This node has just started, and is waiting for the other nodes to respond.");
 
   private HealthRules() {}
 

@@ -99,13 +99,16 @@ public final class RemovalGuard {
       throw refusal(
           "node "
               + name
-              + " has not said which types it runs. Try again through a storing node, when all"
-              + " members are reachable.");
+              + " has not reported which entity types it runs in Cluster Sharding. When all members"
+              + " are reachable, try again through a node that has a data directory.");
     }
   }
 
   private static IllegalStateException inUse(String evidence) {
-    return refusal(evidence + ", so the prefix may be in use. If you mean that, add --in-use.");
+    return refusal(
+        evidence
+            + ", so the entities with this prefix may be in use. To delete them anyway, add"
+            + " --in-use.");
   }
 
   private static IllegalStateException refusal(String reason) {

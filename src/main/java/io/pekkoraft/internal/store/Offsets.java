@@ -172,7 +172,11 @@ public final class Offsets {
    */
   static long requireBelow(long imported, long assigned) {
     if (imported >= assigned) {
-      throw new SequenceConflict("The imported offset " + imported + " is ahead of the store.");
+      throw new SequenceConflict(
+          "The imported offset "
+              + imported
+              + " is too high: it must be below the offset that the event store would assign to a"
+              + " new write.");
     }
     return imported;
   }
@@ -180,7 +184,8 @@ public final class Offsets {
   static void requireImportable(long offset, String persistenceId) {
     if (!isImportable(offset, persistenceId)) {
       throw new IllegalArgumentException(
-          "An imported offset must be between 1 and 2^53, or have the slice of its id, but was "
+          "An imported offset must be between 1 and 2^53, or be an event store offset that encodes"
+              + " the slice of its persistence id, but was "
               + offset
               + ".");
     }

@@ -24,8 +24,8 @@ public final class SequenceConflict extends RuntimeException {
               + highest
               + ", not "
               + required
-              + ": its later events were removed, or lost with a quorum. Restart the actor, so that"
-              + " it recovers.");
+              + ": its later events were removed, or were lost in a loss-of-quorum recovery."
+              + " Restart the actor, so that it recovers.");
     }
   }
 }

@@ -259,9 +259,10 @@ public final class ProjectionAdmin {
       throw new IllegalStateException(
           "The rebuild of "
               + served.name()
-              + " is not finished, because none of its instances reads "
+              + " cannot be finished, because none of its instances reads "
               + PrintableText.line(leftOut.stream().map(Feed::name).toList().toString())
-              + ". Start them. If the application no longer reads these, force it (--force).");
+              + ". Start the instances that read these tags or entity types. If the application no"
+              + " longer reads them, force the rebuild to finish (--force).");
     }
     return rebuild.header().buildNumber();
   }
@@ -355,9 +356,10 @@ public final class ProjectionAdmin {
     return new IllegalStateException(
         "Projection "
             + state.name()
-            + " is not rebuilt: "
+            + " was not rebuilt: "
             + reason
-            + ". The result would lack them. To accept that, force the rebuild (--force).");
+            + ". Deleted events would be missing from the rebuilt projection. To accept that, force"
+            + " the rebuild (--force).");
   }
 
   /**
@@ -438,8 +440,8 @@ public final class ProjectionAdmin {
       throw new IllegalStateException(
           "Projection "
               + status.name()
-              + " is not dropped, because it runs or may run. Remove it from the application, or"
-              + " pause it first.");
+              + " was not dropped, because it is running or may be running. Remove it from the"
+              + " application, or pause it first.");
     }
   }
 

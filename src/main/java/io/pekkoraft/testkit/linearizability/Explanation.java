@@ -36,8 +36,8 @@ final class Explanation<S> {
         .forEach(operation -> lines.add("  " + withExpectedResult(operation)));
     if (needsLog()) {
       lines.add(
-          "The handler uses its context or timers, of which a history knows nothing, so this"
-              + " verdict may be wrong. Check such a machine with Simulation.linearizable.");
+          "The handler uses its context or timers, which a history does not record, so this"
+              + " verdict may be wrong. Check this state machine with Simulation.linearizable.");
     }
     return lines.toString();
   }

@@ -52,7 +52,8 @@ final class ArchiveCommands {
         return OffsetDateTime.parse(text).toInstant();
       } catch (DateTimeParseException e) {
         throw new TypeConversionException(
-            "A time looks like 2027-01-31T14:05:00Z or 2027-01-31T15:05+01:00.");
+            "Expected a date and time with a UTC offset, such as 2027-01-31T14:05:00Z or"
+                + " 2027-01-31T15:05+01:00.");
       }
     }
   }
@@ -131,8 +132,8 @@ final class ArchiveCommands {
       description = {
         "Requests a new base backup (a full backup in the archive), which the cluster takes in the"
             + " background.",
-        "A base backup speeds up later restores. It also lets data that was erased before it expire"
-            + " from the archive sooner."
+        "A base backup speeds up later restores. It also lets the archive expire its copies of"
+            + " previously erased data sooner."
       })
   static final class RequestBase extends CtlCommand.Subcommand {
     @Override
@@ -186,14 +187,14 @@ final class ArchiveCommands {
           reply,
           () -> {
             ctl.println(
-                "The cluster is closed for writes, and the archive has all that it has"
-                    + " acknowledged.");
+                "The cluster is closed for writes, and the archive contains every write that the"
+                    + " cluster has acknowledged.");
             ctl.println(
                 "Locks can't be renewed now, so entities whose shards use RaftLease stop, and"
                     + " answer no reads.");
             ctl.println(
-                "Promote the standby with `pekko-raft backup promote ARCHIVE`, or go back with"
-                    + " `pekko-raft ctl open`.");
+                "Promote the standby with `pekko-raft backup promote ARCHIVE`, or reopen this"
+                    + " cluster with `pekko-raft ctl open`.");
           });
     }
   }
@@ -204,7 +205,7 @@ final class ArchiveCommands {
         names = "--force",
         description =
             "Opens the cluster even if its standby has been promoted. Stop the promoted cluster"
-                + " first. The writes that it has accepted are lost.")
+                + " first. The writes that the promoted cluster has accepted are lost.")
     private boolean forces;
 
     @Override
@@ -283,14 +284,14 @@ final class ArchiveCommands {
               ctl.println(
                   String.format(
                       Locale.ROOT,
-                      "Entity %s is back with %s%s%s.%s",
+                      "Entity %s was restored with %s%s%s.%s",
                       name(),
                       BackupCommand.count(result.events(), "event"),
                       result.snapshot() ? " and a snapshot" : "",
                       result.state() ? " and its state" : "",
                       result.shift() == 0
                           ? ""
-                          : " Its sequence numbers are higher by " + result.shift() + ".")));
+                          : " Its sequence numbers were increased by " + result.shift() + ".")));
     }
   }
 }

@@ -54,7 +54,8 @@ final class ArchivedEvents {
         value.isPresent()
             ? Optional.empty()
             : Optional.of(
-                "Only the application can decode it. With --json, the line has its bytes."));
+                "Only the application can decode the payload. With --json, the output includes the"
+                    + " serialized bytes."));
   }
 
   private static Optional<JsonNode> parse(String json) {

@@ -319,7 +319,11 @@ final class BackupCommand {
                         : Backups.restoreArchiveToOffset(location, offset, target, listener));
         print(result);
         for (var group : result.peers().keySet()) {
-          println("Group " + group + " is older: it is that of the base backup.");
+          println(
+              "The plain group "
+                  + group
+                  + " is restored from the base backup, so its state may be older than the restored"
+                  + " time.");
         }
         result
             .machineGroups()
@@ -329,8 +333,8 @@ final class BackupCommand {
           println(
               "The machine group "
                   + group
-                  + " is NOT restored, because the archive has no snapshot of it for this time. It"
-                  + " begins without data.");
+                  + " is NOT restored, because the archive has no snapshot of it for this time. The"
+                  + " group starts without data.");
         }
         println("Give the new cluster a new pekko-raft.archive.location.");
       } else if (time == null && offset == null) {
@@ -367,12 +371,17 @@ final class BackupCommand {
           .peers()
           .forEach(
               (group, ids) ->
-                  println("Group " + group + " has the peers " + ids + ", in this order."));
+                  println(
+                      "Group "
+                          + group
+                          + " has the peers "
+                          + ids
+                          + ", in the order of the data directories."));
       if (result.groups() == 0) {
         if (result.cluster()) {
           println(
-              "The cluster has no journal. Its nodes include \"pekko-raft-cluster\", with"
-                  + " pekko-raft.placement.replicas = "
+              "The cluster has no journal. The configuration of its nodes must include"
+                  + " \"pekko-raft-cluster\", with pekko-raft.placement.replicas = "
                   + result.replicas()
                   + ".");
         }
@@ -395,8 +404,8 @@ final class BackupCommand {
         return;
       }
       println(
-          "Projections continue from their offsets. An offset that is newer than the backup"
-              + " is refused.");
+          "Projections continue from their offsets. A query fails if it starts from an offset that"
+              + " is newer than the backup.");
     }
   }
 }

@@ -40,10 +40,11 @@ final class ClusterArchive {
     if (!Archive.isAt(place)) {
       throw new CommandException(
           ExitCode.FAILED,
-          "This command reads the archive itself, but finds none in ["
+          "This command needs direct access to the archive (the continuous backup), but finds no"
+              + " archive in ["
               + place
-              + "] on this machine. Run it where the archive is mounted, as a user who may read it,"
-              + " or name its location with --archive.");
+              + "] on this machine. Run the command where the archive is mounted, as a user who may"
+              + " read the archive, or specify the location with --archive.");
     }
     try (var archive = Archive.at(place)) {
       var planner = address.plannerOf(archive);
@@ -55,7 +56,9 @@ final class ClusterArchive {
     try {
       ctl.endpoints().post("/raft/archive/damage", damage, ArchiveDamage.class).value();
     } catch (CommandException e) {
-      ctl.warn("The cluster was not told of the damage: " + e.getMessage());
+      ctl.warn(
+          "The archive is damaged, but the damage could not be reported to the cluster: "
+              + e.getMessage());
     }
   }
 

@@ -78,7 +78,8 @@ final class ClusterCommands {
     }
     ctl.println("");
     if (cluster.paused()) {
-      ctl.println("Moves are paused. Continue with `ctl placement resume`.");
+      ctl.println(
+          "Moves of replicas between nodes are paused. Resume them with `ctl placement resume`.");
     }
     ctl.println(
         "Nodes that may fail: "

@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
  * </ul>
  */
 final class DirectoryRecovery {
-  private static final String COPY_FIRST = "Copy this directory first.";
+  private static final String COPY_FIRST = "Make a copy of the data directory first.";
   private static final String ADD_NODES =
       "Then add the other nodes, each with an empty data directory.";
 
@@ -70,9 +70,9 @@ final class DirectoryRecovery {
     @Option(
         names = "--actors",
         description =
-            "Accepts that the journal has lost writes, without changing any Raft peer. Other"
-                + " persistent actors then recover from their remaining events, and groups that"
-                + " have no events left start empty.")
+            "Accepts that the node's write-ahead log has lost writes, without changing any Raft"
+                + " peer. Persistent actors that use pekko-raft.local-journal then recover from"
+                + " their remaining events, and groups that have no data left start empty.")
     private boolean actors;
 
     @Option(
@@ -133,8 +133,8 @@ final class DirectoryRecovery {
     if (choice.newGroup || choice.salvageTo != null) {
       refuseIfPresent(
           "placement",
-          "A node has only some of its groups, so starting again from it would destroy healthy"
-              + " groups.");
+          "One node may hold only some of the cluster's groups, so continuing from this node alone"
+              + " would destroy healthy groups.");
       if (choice.newGroup && !report.isReadable()) {
         throw VerifyCommand.damaged(output, report, "");
       }
@@ -142,7 +142,10 @@ final class DirectoryRecovery {
     }
     if (!report.damages().isEmpty()) {
       throw VerifyCommand.damaged(
-          output, report, "A loss can be accepted after the node has started with it.");
+          output,
+          report,
+          "If only the end of the journal is lost, start the node once so that it records the loss."
+              + " Then stop the node, and repeat this command.");
     }
     return choice.actors ? releaseActors(report) : voteAgain(report);
   }
@@ -152,8 +155,8 @@ final class DirectoryRecovery {
         planOf(Stream.empty()),
         List.of(
             "Persistent actors that may have lost events: " + report.otherActors() + ".",
-            "A plain group that starts empty uses its terms and indexes again. If they serve as"
-                + " fencing tokens, restore a backup instead.",
+            "A plain group that starts empty uses its terms and indexes again. If the application"
+                + " uses terms or indexes as fencing tokens, restore a backup instead.",
             COPY_FIRST),
         () -> edit(directory, node -> WalExtension.acceptLoss(node.system())),
         "The loss is accepted. Start the node.");
@@ -161,7 +164,9 @@ final class DirectoryRecovery {
 
   private QuorumRecoveryOption voteAgain(Report report) {
     refuseIfPresent(
-        StorageEngine.DIRECTORY, "It may contain the lost writes, and would then ignore new ones.");
+        StorageEngine.DIRECTORY,
+        "The event store may already contain the writes that the log has lost, and would then"
+            + " ignore the new writes that take their place in the log.");
     var group = Optional.ofNullable(choice.voteAgain).map(it -> it.group);
     var peers =
         report.peers().stream()
@@ -184,7 +189,9 @@ final class DirectoryRecovery {
     return new QuorumRecoveryOption(
         planOf(peers.stream().map(DirectoryRecovery::row)),
         List.of(
-            "Do this only on as many nodes as a quorum needs: those whose logs end latest.",
+            "Run this recovery only on as many nodes as are needed to form a quorum with the intact"
+                + " voters. Choose the nodes whose logs end with the highest term and, among equal"
+                + " terms, the highest index.",
             COPY_FIRST),
         () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
         "The loss is accepted. Start the node.");
@@ -205,7 +212,9 @@ final class DirectoryRecovery {
     for (var peer : peers) {
       notes.add(peer.name() + " leaves the group " + identityOf(peer).orElseThrow().group() + ".");
     }
-    notes.add("Make sure that no quorum is left, and that no other node is running. " + COPY_FIRST);
+    notes.add(
+        "Make sure that the quorum is permanently lost, and that no other node is running. "
+            + COPY_FIRST);
     return new QuorumRecoveryOption(
         requireOnePeerPerGroup(planOf(peers.stream().map(DirectoryRecovery::row))),
         notes,
@@ -236,8 +245,8 @@ final class DirectoryRecovery {
     var notes = new ArrayList<String>();
     found.forEach(peer -> peer.knownLoss().ifPresent(notes::add));
     notes.add(
-        "Peers that are not listed are lost. Other persistent actors are not salvaged; their number"
-            + " is "
+        "Peers that are not listed are lost. Persistent actors that are not Raft peers are not"
+            + " salvaged. Number of such actors: "
             + report.otherActors()
             + ". Make sure that no better copy exists.");
     return new QuorumRecoveryOption(

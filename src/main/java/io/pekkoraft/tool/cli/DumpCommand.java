@@ -37,7 +37,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "dump",
     description = {
-      "Prints the events in each peer's journal, in the order in which they were written.",
+      "Prints the events that each Raft peer has written to the node's journal (its write-ahead"
+          + " log), in the order in which they were written.",
       "The events include terms, votes and entries, even those that were replaced later. With"
           + " --from or --to, only entries are printed."
     })

@@ -197,7 +197,10 @@ final class Endpoints {
       throw new CommandException(
           ExitCode.UNKNOWN,
           "The command was interrupted."
-              + (isChange ? " The change may have taken effect. Check before you repeat it." : ""));
+              + (isChange
+                  ? " The change may have taken effect. Check the current state before you repeat"
+                      + " the command."
+                  : ""));
     }
   }
 
@@ -300,7 +303,10 @@ final class Endpoints {
     return mayHaveTakenEffect
         ? new CommandException(
             ExitCode.UNKNOWN,
-            "The request may have taken effect. Check before you repeat it.\n  " + reasons)
+            "The request may have taken effect. Check the current state before you repeat the"
+                + " command.\n"
+                + "  "
+                + reasons)
         : new CommandException(
             ExitCode.NOT_REACHABLE,
             "No node answered. Start a node at one of these endpoints, or set others with"

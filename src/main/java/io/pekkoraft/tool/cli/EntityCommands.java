@@ -345,16 +345,17 @@ final class EntityCommands {
           isSearch == (id == null), "Give either an ID, or any of --tag, --since and --until.");
       requireUsage(!isSearch || from.isEmpty() && time == null, "--from and --time need an ID.");
       requireUsage(
-          !follows || time == null && until.isEmpty(), "--follow excludes --time and --until.");
+          !follows || time == null && until.isEmpty(),
+          "--follow cannot be combined with --time or --until.");
       linesLeft = limit.lines();
       printNewEvents();
       if (follows) {
         follow();
       }
       return isSearch
-          ? explainIfEmpty("such events", "`ctl namespaces`")
+          ? explainIfEmpty("matching events", "`ctl namespaces`")
           : explainIfEmpty(
-              (from.isEmpty() ? "events of " : "such events of ") + id,
+              (from.isEmpty() ? "events of " : "matching events of ") + id,
               "`ctl state`, `ctl snapshots` and `ctl entities`");
     }
 

@@ -85,7 +85,9 @@ final class EraseCommand extends EntityCommands.InNamespace {
 
   private String effect() {
     var erases = id.map(it -> "permanently deletes and erases " + it).orElse("erases deleted data");
-    return force ? erases + ", even if projections miss it" : erases;
+    return force
+        ? erases + ", even if projections have not processed the deleted events yet"
+        : erases;
   }
 
   /**
@@ -114,7 +116,10 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var result = EntityCommands.post(ctl, "cleanup", request, RepairReport.class);
     if (result.with(Status.DONE).isEmpty()) {
       throw new CommandException(
-          ExitCode.FAILED, entity + " was written meanwhile. Stop its actor, and try again.");
+          ExitCode.FAILED,
+          entity
+              + " was not deleted, because it was written to while this command was running. Stop"
+              + " its actor, and try again.");
     }
     result.notes().forEach(ctl::warn);
   }
@@ -150,10 +155,12 @@ final class EraseCommand extends EntityCommands.InNamespace {
         remaining.isEmpty()
             ? "All nodes have erased the deleted payloads. Earlier backups and the archive keep"
                 + " them."
-                + (force ? " Views were not checked, and may still have rows of the data." : "")
-            : "Still to erase: "
+                + (force
+                    ? " Views were not checked, and their rows may still contain the deleted data."
+                    : "")
+            : "Nodes that have not finished erasing: "
                 + String.join(", ", remaining)
-                + ". A running node continues as soon as nothing holds it up. Repeat this command"
-                + " to wait for it.");
+                + ". A running node continues automatically as soon as nothing blocks its erasure."
+                + " Repeat this command to wait until the nodes have finished.");
   }
 }

@@ -88,10 +88,10 @@ final class EventStoreVerifier {
     var logged = Math.max(promised, journal.lastBatch());
     var end = "the event store ends at batch " + lastBatch;
     if (lastBatch < promised) {
-      return Optional.of(end + ", but the checkpoint includes batch " + promised);
+      return Optional.of(end + ", but the peer's snapshot includes batch " + promised);
     }
     return isOnlyReplica && lastBatch > logged
-        ? Optional.of(end + ", but the log at batch " + logged)
+        ? Optional.of(end + ", but the Raft log ends at batch " + logged)
         : Optional.empty();
   }
 

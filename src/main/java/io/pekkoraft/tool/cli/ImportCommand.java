@@ -82,7 +82,7 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   public final Integer call() throws InterruptedException {
     requireUsage(
         reportFile == null || !Files.exists(reportFile),
-        reportFile + " exists. Give --report a new file.");
+        reportFile + " already exists. Use --report with a file that does not exist yet.");
     try (var source = open()) {
       return onNode(this::target, journal -> copy(source, journal));
     }
@@ -131,7 +131,8 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     private static final String RUN_AGAIN =
         "To finish, stop the application, and run the command without --live.";
     private static final String ANSWER =
-        "Press Enter to catch up. To finish, stop the application, and type `stopped`.";
+        "Press Enter to copy the latest changes. To finish, stop the old application, and type"
+            + " `stopped`.";
 
     @Option(
         names = "--live",
@@ -150,7 +151,9 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     @Option(
         names = "--namespace",
         paramLabel = "NAME",
-        description = "The namespace in the replicated journal, for one of several tenants.")
+        description =
+            "The namespace of the replicated journal to copy into. It is needed only if the journal"
+                + " keeps several tenants in separate namespaces.")
     private String namespace = "";
 
     @Override
@@ -168,7 +171,9 @@ abstract class ImportCommand extends MigrateCommand.Copy {
         warn(run(source, journal, /* isFinal= */ false) + "\n" + ANSWER);
         if (!answers.hasNextLine()) {
           throw new CommandException(
-              ExitCode.FAILED, "The input has ended before the final copy. " + RUN_AGAIN);
+              ExitCode.FAILED,
+              "Standard input was closed before the line `stopped`, so the final copy has not run. "
+                  + RUN_AGAIN);
         }
       } while (!answers.nextLine().strip().equals("stopped"));
       return run(source, journal, /* isFinal= */ true);

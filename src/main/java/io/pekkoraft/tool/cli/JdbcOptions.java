@@ -69,13 +69,13 @@ final class JdbcOptions {
     }
     requireUsage(
         JdbcStorage.TABLES.containsAll(tableNames.keySet()),
-        "--table must begin with one of " + JdbcStorage.TABLES + ".");
+        "In --table DEFAULT=NAME, DEFAULT must be one of " + JdbcStorage.TABLES + ".");
     return new JdbcDatabase(url, drivers());
   }
 
   private ClassLoader drivers() {
     var own = JdbcOptions.class.getClassLoader();
-    requireUsage(driver == null || driver.isFile(), "--driver " + driver + " is no file.");
+    requireUsage(driver == null || driver.isFile(), "--driver " + driver + " is not a file.");
     try {
       return driver == null ? own : new URLClassLoader(new URL[] {driver.toURI().toURL()}, own);
     } catch (MalformedURLException e) {

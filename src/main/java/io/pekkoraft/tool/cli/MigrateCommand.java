@@ -100,8 +100,10 @@ final class MigrateCommand {
     private static String guard(RaftStorage journal) {
       try {
         return journal.guardDirectory()
-            ? "A copy is unfinished: the application will refuse this node's data directory."
-            : "No copy is unfinished. Press Ctrl-C when the copying node has ended.";
+            ? "A copy is unfinished: the application will not start on this node's data directory."
+                + " Keep this command running until the copy has finished."
+            : "No copy is unfinished. Press Ctrl-C after the command on the node that copies the"
+                + " data has exited.";
       } catch (CompletionException e) {
         return "Waiting for a quorum.";
       }
@@ -140,7 +142,9 @@ final class MigrateCommand {
               : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
       try (var node = MigrationNode.startForCopy(settings)) {
         if (!isWithoutCluster) {
-          warn("Waiting for the groups. Run `migrate serve` on the other nodes.");
+          warn(
+              "Waiting for the replicated journal's Raft groups to become available. Run `migrate"
+                  + " serve` on the other nodes.");
         }
         var journal = storage.apply(node.system());
         warn("The replicated journal is " + node.awaitAllNodes() + ".");

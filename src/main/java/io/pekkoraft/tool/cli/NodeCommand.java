@@ -56,8 +56,9 @@ final class NodeCommand extends StartCommand {
   @Option(
       names = "--join",
       description =
-          "Joins an existing group. The node waits until you add it with `ctl add`. It announces"
-              + " its address, so the --cluster of the other nodes need not list it.")
+          "Joins an existing group. The node waits until you add it with `ctl add`. The node"
+              + " announces its address to the other nodes, so their --cluster option does not need"
+              + " to list it.")
   private boolean joins;
 
   @Option(

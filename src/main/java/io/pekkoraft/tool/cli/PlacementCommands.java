@@ -50,7 +50,7 @@ final class PlacementCommands {
           ExitCode.FAILED,
           "The node at "
               + response.http().uri().getAuthority()
-              + " does not report a placement. Use --endpoint to select a node that"
+              + " does not report a placement. Use --endpoint to select a node whose configuration"
               + " includes \"pekko-raft\" or \"pekko-raft-cluster\".");
     }
     return response.value();
@@ -110,9 +110,11 @@ final class PlacementCommands {
       ctl.println(
           "Set pekko-raft.placement.replicas = "
               + placement.replicas()
-              + " on all nodes, as in the cluster. The node that answered has "
+              + " on all nodes, to match the number of replicas that the cluster uses. The node"
+              + " that answered is configured with "
               + placement.configuredReplicas()
-              + ", which has no effect.");
+              + ", which has no effect, because the setting applies only when a cluster first"
+              + " starts.");
     }
   }
 
@@ -238,8 +240,8 @@ final class PlacementCommands {
       } catch (CommandException e) {
         throw new CommandException(
             ExitCode.UNKNOWN,
-            "The progress is unknown. The change does not depend on this command; repeat the"
-                + " command to wait for it.\n"
+            "The progress is unknown. The cluster moves the replicas independently of this command."
+                + " Run the command again to continue waiting.\n"
                 + e.getMessage());
       }
     }

@@ -71,7 +71,10 @@ final class ProjectionCommands {
       var all = ctl.endpoints().get(PATH, Listing.class).value();
       if (!all.silentNodes().isEmpty()) {
         ctl.warn(
-            "Warning: it is unknown what runs on " + String.join(", ", all.silentNodes()) + ".");
+            "Warning: it is unknown which projection instances run on these nodes, which did not"
+                + " answer: "
+                + String.join(", ", all.silentNodes())
+                + ".");
       }
       ctl.show(all, () -> all.projections().forEach(this::print));
       if (!all.silentGroups().isEmpty()) {
@@ -93,11 +96,12 @@ final class ProjectionCommands {
             .flatMap(ProjectionStatus.Failure::offset)
             .filter(offset -> instance.failuresInARow() > 0)
             .map(offset -> String.join(" ", status.name(), word(instance.key()), word(offset)))
-            .ifPresent(it -> ctl.println("To go on without the failing event: ctl skip " + it));
+            .ifPresent(it -> ctl.println("To continue without the failing event: ctl skip " + it));
       }
       if (status.skipped() > 0) {
         var count = BackupCommand.count(status.skipped(), "event");
-        ctl.println("It has skipped " + count + "; see `ctl skipped " + status.name() + "`.");
+        ctl.println(
+            "The projection has skipped " + count + "; see `ctl skipped " + status.name() + "`.");
       }
     }
 
@@ -123,13 +127,16 @@ final class ProjectionCommands {
 
     private void printSwitch(ProjectionStatus.Rebuild rebuild) {
       if (rebuild.frozen()) {
-        ctl.println("The old rows are frozen for the switch, and take no events.");
+        ctl.println(
+            "The old rows are frozen: no events are applied to them, so that the rebuild can catch"
+                + " up and readers can switch to the new rows.");
       } else if (rebuild.abandonedSwitches() > 0) {
         ctl.println(
             "The switch was abandoned "
                 + BackupCommand.count(rebuild.abandonedSwitches(), "time")
-                + ", because the rebuild did not catch up. The old rows take events until the next"
-                + " attempt.");
+                + ", because the rebuild did not catch up. Readers still get the old rows, and"
+                + " events are applied to those rows until the next attempt to switch to the new"
+                + " rows.");
       }
     }
 
@@ -192,7 +199,8 @@ final class ProjectionCommands {
           ctl.println(
               "Table "
                   + nameOf(table)
-                  + " lacks the events of releases that did not declare it. Run `ctl rebuild "
+                  + " has missed events, because they were processed by an application release that"
+                  + " did not declare this table. Run `ctl rebuild "
                   + view
                   + "`.");
         }
@@ -214,9 +222,9 @@ final class ProjectionCommands {
           .ifPresent(
               it ->
                   ctl.println(
-                      "It holds back "
+                      "The projection holds back "
                           + BackupCommand.count(it.events(), "deleted event")
-                          + ", the oldest since "
+                          + " that it has not processed yet. The oldest deletion was at "
                           + it.since().truncatedTo(ChronoUnit.SECONDS)
                           + "."));
     }
@@ -290,9 +298,9 @@ final class ProjectionCommands {
     @Option(
         names = "--force",
         description =
-            "Rebuilds even if events of the source were deleted, or may have been. With --finish,"
-                + " finishes the rebuild even if it does not read all tags or entity types that the"
-                + " old rows were built from.")
+            "Rebuilds even if events were deleted from the projection's source, or may have been"
+                + " deleted. With --finish, finishes the rebuild even if it does not read all tags"
+                + " or entity types that the old rows were built from.")
     private boolean force;
 
     @Option(names = "--cancel", description = "Cancels a view's rebuild, and keeps the old rows.")
@@ -332,7 +340,7 @@ final class ProjectionCommands {
               + BackupCommand.count(view.get().rows(), "row")
               + " of view "
               + name
-              + " when it has processed all events again"
+              + " with new rows, after a rebuild has processed all events again"
           : "makes projection "
               + name
               + " process all events again, so its handler repeats everything that it has sent or"
@@ -389,7 +397,7 @@ final class ProjectionCommands {
       var rows =
           statusOf(ctl, name)
               .view()
-              .map(view -> " and its " + BackupCommand.count(view.rows(), "row"));
+              .map(view -> " and the " + BackupCommand.count(view.rows(), "row"));
       return "permanently deletes the offsets"
           + rows.orElse("")
           + " of projection "
@@ -401,8 +409,8 @@ final class ProjectionCommands {
   @Command(
       name = "retire",
       description =
-          "Retires a projection instance that the application no longer starts, so that deletions"
-              + " no longer wait for it.")
+          "Retires a projection instance that the application no longer starts, so that the event"
+              + " store no longer retains deleted events for that instance.")
   static final class Retire extends Named {
     @Mixin private Confirmation confirmation;
 
@@ -428,10 +436,11 @@ final class ProjectionCommands {
 
     private String effect() {
       var ofView =
-          ". The view keeps the instance's rows until a rebuild, and is incomplete as soon as the"
-              + " instance's source has an event that it has not processed. If such an event is"
-              + " deleted, an erasure waits for a rebuild";
-      return "lets deletions go on without instance "
+          ". The view keeps the instance's rows until a rebuild, and becomes incomplete as soon as"
+              + " the instance's source has an event that the instance has not processed. If such"
+              + " an event is deleted, its erasure (`ctl erase`) is blocked until the view has been"
+              + " rebuilt";
+      return "stops the event store from retaining deleted events for instance "
           + instance
           + " of "
           + name

@@ -73,16 +73,17 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
       warnings.add("The nodes " + lost + " must never run with their data directories again.");
     }
     warnings.add(
-        "All other replicas of these groups are deleted, before the chosen ones have been copied."
-            + " To keep one as a fallback, first stop its node and copy its data directory.");
+        "Each of these groups keeps only its replica on the node shown in the plan. Its other"
+            + " replicas are deleted before that replica has been copied to another node. To keep"
+            + " one of them as a fallback, first stop its node and copy its data directory.");
     var recovery =
         new QuorumRecoveryOption(
             plan,
             warnings,
             () -> PlacementCommands.change(this, "recover", new RecoverRequest(lost, plan.id())),
             "The groups are being restored. `ctl placement --wait` waits until they have all their"
-                + " replicas again; add nodes if too few are left. Shards and singletons follow"
-                + " when the Pekko Cluster has formed, within about 30 s.");
+                + " replicas again; add nodes if too few are left. Sharded entities and cluster"
+                + " singletons start when the Pekko Cluster has formed, within about 30 s.");
     confirm(recovery);
     return carryOut(recovery);
   }
@@ -120,7 +121,9 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
         .forEach(group -> table.row(group.name(), group.node(), loss(group)));
     if (!plan.groups().isEmpty()) {
       table.print(out());
-      println("A write of a higher term counts as later, even if its index is lower.");
+      println(
+          "A group also loses any write of a higher term than the term shown, even if that write"
+              + " has a lower index.");
     }
   }
 

@@ -30,7 +30,7 @@ final class ReleaseOutvotedCommand extends CtlCommand.Subcommand {
         () ->
             "deletes the outvoted files of "
                 + node
-                + ", which may have data that all replicas lack");
+                + ", which may contain data that no current replica has");
     var released =
         PlacementCommands.post(ctl, "release-outvoted", new NodeRequest(node), Released.class);
     return ctl.show(
@@ -40,8 +40,8 @@ final class ReleaseOutvotedCommand extends CtlCommand.Subcommand {
                 released.directories().isEmpty()
                     ? node + " keeps no outvoted files."
                     : node
-                        + " deletes "
+                        + " will delete "
                         + released.directories()
-                        + " once each group has sound replicas."));
+                        + " once the group of each directory has a quorum of undamaged replicas."));
   }
 }

@@ -125,7 +125,7 @@ final class RepairCommands {
                 + change.id()
                 + ": "
                 + (change.status() == Status.SKIPPED
-                    ? "written since the preview"
+                    ? "the entity was written to after the preview"
                     : change.description()));
         change.risks().forEach(risk -> say("    " + risk));
       }
@@ -164,7 +164,8 @@ final class RepairCommands {
         throw new CommandException(
             ExitCode.FAILED,
             cleanup.id()
-                + " has no such data to delete. Check the id, the namespace and the numbers.");
+                + " has no such data to delete. Check the id, the namespace and any sequence"
+                + " numbers that you have given.");
       }
       return run(preview, () -> apply(cleanup, preview));
     }
@@ -196,7 +197,8 @@ final class RepairCommands {
 
     final int run(Data data, long from, Optional<Long> to, Map<RepairOption, Boolean> flags) {
       requireUsage(
-          0 <= from && from <= to.orElse(from), "The sequence numbers must be a range from 0 on.");
+          0 <= from && from <= to.orElse(from),
+          "The sequence numbers must not be negative, and --from must not be greater than --to.");
       return run(new CleanupScope(data, id, false, from, to, Optional.empty(), options(flags)));
     }
   }
@@ -365,7 +367,9 @@ final class RepairCommands {
           event.offset().isPresent()
               && event.sequenceNr().isPresent()
               && shown.base64().isPresent(),
-          file + " must have an event with its payload.base64, which identifies the old payload.");
+          file
+              + " must contain an event as `ctl events --json` prints it, with its offset, its"
+              + " sequence number and the field payload.base64, which identifies the old payload.");
       var old =
           new Payload(shown.serializerId(), shown.manifest(), Bytes.wrap(shown.base64().get()));
       var edited =
@@ -405,7 +409,9 @@ final class RepairCommands {
       } catch (IOException e) {
         throw new CommandException(
             ExitCode.USAGE,
-            file + " must have one event of `ctl events --json`: " + e.getMessage());
+            file
+                + " must contain exactly one event as `ctl events --json` prints it: "
+                + e.getMessage());
       }
     }
   }

@@ -162,7 +162,11 @@ final class ScratchDirectory {
     try {
       delete(directory);
     } catch (IOException e) {
-      throw new UncheckedIOException("Delete [" + directory + "], which has restored data.", e);
+      throw new UncheckedIOException(
+          "The scratch directory ["
+              + directory
+              + "] could not be deleted. Delete it manually, because it may contain restored data.",
+          e);
     }
   }
 

@@ -43,7 +43,7 @@ final class SkipCommands {
     @Override
     public Integer call() {
       confirmation.require(
-          ctl, () -> "lets projection " + name + " go on without the event at offset " + offset);
+          ctl, () -> "lets projection " + name + " skip the event at offset " + offset);
       return change(
           "skip",
           new SkipRequest(instance, offset),
@@ -78,7 +78,10 @@ final class SkipCommands {
       table.print(ctl.out());
       var unlisted = result.count() - result.events().size();
       if (unlisted > 0) {
-        ctl.println("The list is full, and lacks " + unlisted + " more. The logs name them.");
+        ctl.println(
+            "The list has reached its size limit. Skipped events that are not listed: "
+                + unlisted
+                + ". Look for them in the logs of the nodes.");
       }
     }
   }
@@ -126,12 +129,12 @@ final class SkipCommands {
                   + instance
                   + " of projection "
                   + name
-                  + " miss or repeat all events between its offset and the new one");
+                  + " miss or repeat all events between its current offset and the new offset");
       return change(
           "set-offset",
           new SetOffsetRequest(
               instance, Optional.ofNullable(offset), Optional.ofNullable(time), force),
-          "Set the offset. `ctl resume " + name + "` continues from there.");
+          "The offset was set. Run `ctl resume " + name + "` to continue from the new offset.");
     }
   }
 }

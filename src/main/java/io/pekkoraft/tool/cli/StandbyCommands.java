@@ -129,7 +129,7 @@ final class StandbyCommands {
      * @throws CommandException if the options conflict
      */
     boolean areRequested(RestoreTarget target, boolean hasEnd) {
-      require(!follows || !hasEnd, "--follow can't have a --time or an --offset.");
+      require(!follows || !hasEnd, "--follow can't be combined with --time or --offset.");
       require(follows || eraseWithin == null, "--erase-within needs --follow.");
       require((count == null) == (name == null), "Give --nodes and --node together.");
       require(count == null || count >= 1, "--nodes must be at least 1.");
@@ -265,7 +265,7 @@ final class StandbyCommands {
     @Override
     public Duration convert(String text) {
       if (!text.matches("[1-9]\\d{0,3}[smhd]")) {
-        throw new TypeConversionException("A time looks like 30s, 5m, 12h or 7d.");
+        throw new TypeConversionException("Expected a duration such as 30s, 5m, 12h or 7d.");
       }
       return Duration.parse((text.endsWith("d") ? "P" : "PT") + text);
     }
@@ -399,10 +399,15 @@ final class StandbyCommands {
           .peers()
           .forEach(
               (group, ids) ->
-                  println("Group " + group + " has the peers " + ids + ", by the nodes' names."));
+                  println(
+                      "Group "
+                          + group
+                          + " has the peers "
+                          + ids
+                          + ", in the order of the sorted node names."));
       println(
-          "Start each node when its `backup restore` has ended, with a new"
-              + " pekko-raft.archive.location and pekko-raft.event-store.groups = "
+          "Start each node when its `backup restore` command has exited. Configure a new"
+              + " pekko-raft.archive.location, and set pekko-raft.event-store.groups = "
               + shape.groups()
               + ".");
     }

@@ -36,7 +36,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Converts the data directory of an application that ran without Pekko Cluster into the data"
           + " directories of a new cluster.",
-      "DIR keeps its data, and needs free space for a backup of it."
+      "The data in DIR is kept. The command writes a temporary backup of that data into DIR, and"
+          + " needs free disk space for it."
     })
 final class ToClusterCommand extends JournalCommand.DirectoryCommand {
   @Parameters(
@@ -87,8 +88,10 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
         || !names.stream()
             .allMatch(name -> GroupLayout.numberIn(name, Placement.GROUP_PREFIX).isPresent())) {
       throw refusal(
-          "also has plain groups, or actors on the local journal, which this command would leave"
-              + " behind. Use `ctl backup` and `backup restore`; they include plain groups.");
+          "also contains plain groups (Raft groups that the application spawns with RaftGroup), or"
+              + " events that persistent actors wrote directly to the node's embedded journal. This"
+              + " command would not convert that data. Use `ctl backup` and `backup restore`; they"
+              + " include plain groups.");
     }
     return (int) names.stream().distinct().count();
   }
@@ -112,7 +115,12 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     try {
       DataDirectory.deleteTree(backup);
     } catch (IOException e) {
-      throw new UncheckedIOException("Delete [" + backup + "], which has a copy of the data.", e);
+      throw new UncheckedIOException(
+          "The temporary backup ["
+              + backup
+              + "] could not be deleted. Delete it manually, because it may contain a copy of the"
+              + " data.",
+          e);
     }
   }
 

@@ -79,7 +79,8 @@ final class ToJdbcCommand extends MigrateCommand.Copy {
       throw new CommandException(
           ExitCode.USAGE,
           "Copy each namespace into its own tables with --namespace, and name its projections with"
-              + " --projection. '' is the default one; further ones are "
+              + " --projection. Use --namespace '' for the default namespace. Other namespaces in"
+              + " the journal: "
               + journal.otherNamespaces()
               + ".");
     }

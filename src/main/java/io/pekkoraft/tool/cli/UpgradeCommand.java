@@ -42,7 +42,7 @@ final class UpgradeCommand extends CtlCommand.Subcommand {
                     ? "There is nothing to finalize."
                     : "`ctl upgrade finalize` activates version "
                         + status.target()
-                        + ". You can roll back only until then."));
+                        + ". After that command, you can no longer roll back the upgrade."));
   }
 
   @Command(

@@ -33,7 +33,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       """
       If a line above mentions a version, a newer release may have written the data: verify it with that release first.
       Damaged data may have been acknowledged, so it can't be removed safely.
-      If only the end of the journal, a snapshot or the event store is damaged, start the node: peers on other nodes repair it.
+      If the damage is limited to the end of the write-ahead log, to a snapshot or to the event store, start the node: peers on other nodes repair the damage.
       Otherwise, if the other peers of the group are healthy, replace this peer:
         1. Move this directory away, or copy it.
         2. pekko-raft ctl remove PEER      on a running node
@@ -41,7 +41,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         4. pekko-raft ctl add PEER         the leader sends it all data
       A node with an event store on a Pekko Cluster needs only steps 1 and 3.
       If the other peers are not healthy, or are in this directory too, restore the whole directory from a backup.
-      If this is the last copy, `pekko-raft recover --data DIR --salvage-to NEW-DIR` keeps its usable part, except an event store.\
+      If this directory is the last copy of the data, `pekko-raft recover --data DIR --salvage-to NEW-DIR` copies its usable part to NEW-DIR. An event store cannot be salvaged.\
       """;
 
   @Option(names = "--json", description = "Prints JSON.")

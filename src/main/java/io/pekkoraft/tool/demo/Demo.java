@@ -27,7 +27,7 @@ public final class Demo {
       Their journals are in %s; Ctrl-C stops the demo and keeps the journals.
 
         {url}/                    the dashboard, in a browser
-        {url}/kv/{key}            GET, PUT and DELETE; ?expected=VALUE is a condition, ?ttl=30s expires
+        {url}/kv/{key}            GET, PUT and DELETE; ?expected=VALUE makes a write conditional, ?ttl=30s lets the key expire
         {url}/watch?prefix=       the changes of all keys, as server-sent events; also ?key=
         {url}/raft/status         the leader's status; with ?peer=p2, the status of p2
         {url}/raft/explain        why a peer makes no progress

@@ -176,7 +176,9 @@ public final class KeyValueRoute extends AllDirectives {
       HttpRequest request, Map<String, String> parameters) {
     if (request.getHeader("If-Match").isPresent()
         || request.getHeader("If-None-Match").isPresent()) {
-      throw badRequest("The only condition of a write is ?expected=VALUE.");
+      throw badRequest(
+          "The headers If-Match and If-None-Match are not supported. For a conditional write, use"
+              + " ?expected=VALUE.");
     }
     return Optional.ofNullable(parameters.get("expected"));
   }

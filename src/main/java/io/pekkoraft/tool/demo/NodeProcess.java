@@ -36,7 +36,7 @@ public final class NodeProcess {
 
   private static final String KEY_VALUE_USAGE =
       """
-        {url}/kv/{key}      GET, PUT and DELETE, on any node; PUT with ?ttl=30s expires
+        {url}/kv/{key}      GET, PUT and DELETE, on any node; PUT with ?ttl=30s lets the key expire
         {url}/watch?prefix= the changes of all keys, as server-sent events; also ?key=
         {url}/console       the nodes and the group, in a browser
         {url}/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
@@ -182,7 +182,7 @@ public final class NodeProcess {
             System.err.println(
                 "Node "
                     + arguments.id()
-                    + " was removed from the cluster. This process ends."
+                    + " was removed from the cluster. This process is exiting."
                     + " Restart it with the same arguments; it continues with the data in its data"
                     + " directory.");
           }

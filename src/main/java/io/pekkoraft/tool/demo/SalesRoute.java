@@ -45,7 +45,8 @@ final class SalesRoute {
                 .thenAccept(first::complete));
     var unavailable =
         HttpProblem.unavailable(
-            "No node can read the view. Check that most nodes are running, and try again.");
+            "No node can read the view. Check that a majority of the nodes are running, and try"
+                + " again.");
     return first
         .thenApply(rows -> RaftJson.ok(Map.of("shows", rows)))
         .completeOnTimeout(unavailable.response(), TIMEOUT_SECONDS, TimeUnit.SECONDS);

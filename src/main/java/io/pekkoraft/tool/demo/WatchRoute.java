@@ -83,7 +83,9 @@ final class WatchRoute extends AllDirectives {
 
   private static LogIndex index(String text) {
     if (!text.matches("\\d{1,18}")) {
-      throw badRequest("after and Last-Event-ID must be the id of an event, or a Raft-Index.");
+      throw badRequest(
+          "The parameter ?after= and the header Last-Event-ID must be a log index: the id of an"
+              + " event, or the Raft-Index header of a response.");
     }
     return LogIndex.of(Long.parseLong(text));
   }
@@ -158,15 +160,25 @@ final class WatchRoute extends AllDirectives {
         failure instanceof SubscriptionFailed failed
             ? failed.reason()
             : SubscriptionFailed.Reason.UNAVAILABLE;
-    var readAgain = " Read the keys again, and watch after the Raft-Index of that response.";
+    var readAgain =
+        " Read the keys again, and start a new watch with ?after= set to the Raft-Index header of"
+            + " that response.";
     var detail =
         switch (reason) {
           case UNAVAILABLE, TOO_MANY_SUBSCRIBERS ->
-              "No peer serves the watch, or there are too many watches. Resume it later.";
-          case VALUES_DISCARDED -> "The peers no longer have the next changes." + readAgain;
-          case NO_SUCH_INDEX -> "The store has not reached this index." + readAgain;
-          case OTHER_GROUP -> "The store was restored or created anew." + readAgain;
-          case NOT_DESERIALIZABLE -> "This node can't read a change. Watch on a newer node.";
+              "No peer is available to serve the watch, or there are too many watches. Resume the"
+                  + " watch later.";
+          case VALUES_DISCARDED ->
+              "The peers no longer have the changes that this watch needs next." + readAgain;
+          case NO_SUCH_INDEX ->
+              "The store has not reached the log index after which the watch should start."
+                  + readAgain;
+          case OTHER_GROUP ->
+              "The store was restored or re-created, so the log index of this watch refers to a"
+                  + " different log."
+                  + readAgain;
+          case NOT_DESERIALIZABLE ->
+              "This node can't deserialize a change. Watch on a node that runs a newer release.";
         };
     var data = RaftJson.object().put("reason", reason.name()).put("detail", detail);
     return ServerSentEvent.create(data.toString(), "failed");

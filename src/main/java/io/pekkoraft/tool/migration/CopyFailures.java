@@ -19,7 +19,8 @@ public final class CopyFailures {
   public static final String MOVED =
       "The source has changed during the copy, or is being written. Stop the application.";
   public static final String EMPTY =
-      "The source is empty. Check the direction, the URL, the namespace and the data directory.";
+      "The source is empty. Check the direction of the copy, the URL, the namespace and the data"
+          + " directory.";
 
   private CopyFailures() {}
 

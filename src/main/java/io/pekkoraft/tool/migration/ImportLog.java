@@ -74,7 +74,8 @@ record ImportLog(
                 + lastServer
                 + ", but the source is on "
                 + earlier.server
-                + ". Give another tenant its own --namespace, or use empty data directories.");
+                + ". If the source belongs to another tenant, copy it with its own --namespace."
+                + " Otherwise use empty data directories.");
         return earlier;
       }
     }

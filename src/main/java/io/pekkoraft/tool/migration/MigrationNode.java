@@ -155,7 +155,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
           System.nanoTime() - start
               < config.getDuration("pekko-raft.persistence.timeout").toNanos(),
           missing
-              + " have replicas, but have not joined. Run `migrate serve` there. "
+              + " hold replicas, but have not joined the migration's cluster or are unreachable."
+              + " Run `migrate serve` on those nodes. "
               + CopyFailures.UNCHANGED);
       Thread.sleep(100);
     }

@@ -139,7 +139,8 @@ public final class RaftStorage {
   public Optional<String> mark() {
     CopyFailures.require(
         namespace == ALL || ask(new LoadState(MARKS.qualify(ALL.name()))).isEmpty(),
-        "The replicated journal holds an unfinished copy of an export. Finish that first.");
+        "The replicated journal holds an unfinished import of an export file. Finish it with"
+            + " `migrate from-export` first.");
     return ask(new LoadState(markId())).flatMap(StateRecord::payload).map(Payload::manifest);
   }
 
@@ -451,7 +452,9 @@ public final class RaftStorage {
   }
 
   private static Done requireSame(Object written, Object read) {
-    CopyFailures.require(written.equals(read), "It returns other data than was written.");
+    CopyFailures.require(
+        written.equals(read),
+        "The data that was read back differs from the data that was written.");
     return Done.done();
   }
 

@@ -39,8 +39,9 @@ public record RequiredIncludes(@Nullable ConfigIncluder standard)
       throw new IllegalArgumentException(
           "["
               + file
-              + "] or one of its includes can't be read. This command lacks the application's class"
-              + " path: put the included file beside it, or remove the include. "
+              + "] or one of its includes can't be read. This command does not have the"
+              + " application's class path. If the configuration file includes a resource from"
+              + " there, put a copy of the resource beside it, or remove the include. "
               + e.getMessage(),
           e);
     }

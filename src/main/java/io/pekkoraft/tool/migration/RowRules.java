@@ -78,18 +78,21 @@ public record RowRules(
               + maxBytes(row.part)
               + " bytes of a value can be copied. Replace it by a smaller one."
               + (isSnapshot
-                  ? " If a newer snapshot exists, --skip-outdated-snapshots leaves it out."
+                  ? " If the entity has a newer snapshot, --skip-outdated-snapshots leaves out the"
+                      + " oversized one."
                   : ""),
           row.name() + " has " + row.bytes + " bytes");
     }
     if (Math.min(row.number, row.offset) < (isSnapshot ? 0 : 1) || row.offset >= offsetLimit) {
       findings.obstacle(
-          "A number or an offset is not between 1 and 2^53. Correct the row.", row.name());
+          "A sequence number, revision or offset is not between 1 and 2^53. Correct the row.",
+          row.name());
     } else if (row.offset < previousOffset) {
       findings.ambiguity(
           acceptsUnorderedOffsets,
-          "An event has a lower offset than its predecessor, so projections get it first."
-              + " --accept-unordered-offsets copies it as it is.",
+          "An event has a lower offset than the previous event of its entity, so projections"
+              + " receive the two out of order. --accept-unordered-offsets copies the offsets"
+              + " unchanged.",
           row.name());
     }
   }

@@ -126,7 +126,8 @@ final class RowSpool implements SourceIndex {
         && (part == Part.STATE || successor.get().item().number() == outline.number())) {
       scan.findings()
           .obstacle(
-              "An id has two rows with one number, or two durable states. Remove one.",
+              "A persistence id has two events or two snapshots with the same sequence number, or"
+                  + " two durable states. Remove one of the two.",
               outline.name());
     }
     if (part != Part.SNAPSHOTS) {

@@ -134,7 +134,8 @@ class StartChecksTest {
     journal("verify", "newer").exits(0);
     moveStore("newer", "older");
 
-    assertThat(journal("verify", "older").exits(5).out()).contains("but the log at batch");
+    assertThat(journal("verify", "older").exits(5).out())
+        .contains("but the Raft log ends at batch");
     var mixed = systems.start("older", "");
     var write =
         PluginStore.get(mixed)

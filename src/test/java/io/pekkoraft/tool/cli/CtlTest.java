@@ -189,7 +189,8 @@ class CtlTest {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       var otherEndpoint = "http://127.0.0.1:" + silent.getLocalPort();
       var change = Shell.run("ctl", "-e", otherEndpoint, "--timeout", "1", "transfer");
-      assertThat(change.exits(ExitCode.UNKNOWN).err()).contains("Check before you repeat it");
+      assertThat(change.exits(ExitCode.UNKNOWN).err())
+          .contains("Check the current state before you repeat the command");
       Shell.run("ctl", "-e", otherEndpoint, "--timeout", "1", "status")
           .exits(ExitCode.NOT_REACHABLE);
     }

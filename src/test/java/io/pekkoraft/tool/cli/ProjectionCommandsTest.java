@@ -392,7 +392,7 @@ class ProjectionCommandsTest {
     awaitText("/metrics", "retired");
     assertThat(ctl("drop", "retired", "--yes").exits(ExitCode.FAILED).err()).contains("pause it");
     ctl("pause", "retired", "--instance", "all").exits(ExitCode.OK);
-    assertThat(ctl("drop", "retired").exits(ExitCode.FAILED).err()).contains("its 2 rows");
+    assertThat(ctl("drop", "retired").exits(ExitCode.FAILED).err()).contains("the 2 rows");
 
     ctl("drop", "retired", "--yes").exits(ExitCode.OK);
 

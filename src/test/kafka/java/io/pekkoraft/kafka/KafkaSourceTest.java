@@ -235,7 +235,7 @@ class KafkaSourceTest {
     broker.append(topic.name, PARTITIONS, List.of("1"));
     instance = keepsRunning ? instance : spawnCounter(topic.name, topic.provider());
 
-    awaitFailure(topic.name, "created anew");
+    awaitFailure(topic.name, "re-created");
     assertTrue(status(topic.name).isIncomplete());
     instance.tell(ProjectionBehavior.stopMessage());
   }

@@ -59,8 +59,8 @@ public final class DowningConfigCheck {
     }
     if (!provider.equals(QuorumDowningProvider.class.getName())) {
       LOG.info(
-          "{} decides which members stay. To let a Raft quorum decide, which is faster, remove"
-              + " {}downing-provider-class.",
+          "The downing provider {} decides which members stay in the Pekko Cluster. To let a Raft"
+              + " quorum decide, which is faster, remove {}downing-provider-class.",
           provider,
           CLUSTER);
       return singletonLeaseWarnings(cluster);
@@ -75,7 +75,8 @@ public final class DowningConfigCheck {
     require(
         cluster.getBoolean("run-coordinated-shutdown-when-down"),
         "run-coordinated-shutdown-when-down",
-        "a downed node would keep its replicas, but grant no leases");
+        "a downed node would keep running its replicas, but would no longer renew the leases that"
+            + " the other nodes need to stay in the cluster");
 
     var warnings = new ArrayList<String>();
     Stream.concat(
@@ -90,8 +91,8 @@ public final class DowningConfigCheck {
                     warning(
                         cluster,
                         key,
-                        "keeps a new shard coordinator from starting any shard while fewer members"
-                            + " run")));
+                        "keeps a new shard coordinator from starting any shard while fewer than"
+                            + " this number of members are running")));
     if (SettingsReader.durationOrOff(cluster, "down-removal-margin")
         .filter(margin -> !margin.isZero())
         .isPresent()) {
@@ -99,8 +100,8 @@ public final class DowningConfigCheck {
           warning(
               cluster,
               "down-removal-margin",
-              "is added to each failover, although pekko-raft.downing.stop-margin has passed by"
-                  + " then"));
+              "delays each failover unnecessarily, because Pekko Raft already waits for"
+                  + " pekko-raft.downing.stop-margin"));
     }
     Stream.of(
             "leader-actions-interval",
@@ -118,8 +119,9 @@ public final class DowningConfigCheck {
         && !config.getString(JOIN_DECIDER).startsWith("io.pekkoraft.")) {
       warnings.add(
           JOIN_DECIDER
-              + " lets Cluster Bootstrap form a cluster without a quorum, and hides the discovered"
-              + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do not set"
+              + " does not name the join decider of Pekko Raft. Cluster Bootstrap can therefore"
+              + " form a cluster without a Raft quorum, and does not pass the addresses that it"
+              + " discovers to Pekko Raft. Use include classpath(\"pekko-raft\"), and do not set"
               + " the key.");
     }
     // Do not warn if the data directory is temporary, because only tests use such a directory, and

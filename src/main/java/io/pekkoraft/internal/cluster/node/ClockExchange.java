@@ -171,7 +171,8 @@ final class ClockExchange {
       loggedFault = status.fault();
       status
           .warning("this node")
-          .ifPresentOrElse(LOG::warn, () -> LOG.info("The clock of this node shows no fault now."));
+          .ifPresentOrElse(
+              LOG::warn, () -> LOG.info("This node no longer detects a clock problem."));
     }
   }
 }

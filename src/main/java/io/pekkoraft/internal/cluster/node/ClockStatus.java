@@ -86,19 +86,22 @@ public record ClockStatus(
       case NONE -> Optional.empty();
       case OUTVOTED ->
           Optional.of(
-              skew + "The node uses the time of the others. Correct its clock, and run NTP.");
+              skew
+                  + "The node uses the time of the majority of the nodes instead. Correct its"
+                  + " clock, and run NTP.");
       case JUMPED ->
           Optional.of(
               uncertain
-                  + ", because it has jumped. If the new time is wrong, set it back; otherwise it"
-                  + " is trusted after "
+                  + ", because the time on which the majority of the nodes agrees has jumped. If"
+                  + " the new time is wrong, correct the clocks; otherwise the new time is trusted"
+                  + " after "
                   + ClusterClock.SETTLING_TIME.toMinutes()
                   + " minutes.");
       case UNCONFIRMED ->
           Optional.of(
               uncertain
-                  + ", because no majority of the storing nodes agrees on it. Check their clocks,"
-                  + " and that they answer.");
+                  + ", because no majority of the storing nodes (the nodes with a data directory)"
+                  + " agrees on the time. Check their clocks, and check that they are reachable.");
     };
   }
 }

@@ -65,14 +65,14 @@ final class ClusterModeCheck {
                 .findFirst();
     if (setting.isPresent()) {
       throw new IllegalArgumentException(
-          "The settings are those of a cluster ("
+          "The configuration is meant for a cluster (it contains "
               + setting.get()
               + "), but pekko.actor.provider = "
               + config.getString(PROVIDER)
-              + ". This JVM would not see the cluster's events, and the cluster would never get its"
-              + " writes. To use the cluster's store, join it: set pekko.actor.provider = cluster,"
-              + " and give this JVM a port of its own. It needs no data directory if it lacks the"
-              + " role that pekko-raft.placement.role names. "
+              + ". This JVM would not see the cluster's events, and the cluster would never get"
+              + " this JVM's writes. To use the cluster's store, join it: set pekko.actor.provider"
+              + " = cluster, and give this JVM a port of its own. The JVM needs no data directory"
+              + " if it does not have the role that pekko-raft.placement.role names. "
               + adviceForOneJvm(config)
               + ", and remove the cluster's settings. In a test, add include"
               + " classpath(\"pekko-raft-test\").");
@@ -97,7 +97,8 @@ final class ClusterModeCheck {
       throw new IllegalArgumentException(
           "The include "
               + includeOf(config)
-              + " makes this JVM a node of a Pekko Cluster, but it has no way to find one. "
+              + " makes this JVM a node of a Pekko Cluster, but the JVM has no way to find a"
+              + " cluster to join. "
               + adviceForOneJvm(config)
               + ". For a cluster, set pekko.cluster.seed-nodes or add Cluster Bootstrap. If the"
               + " application joins in its code, write pekko.actor.provider = cluster after the"
@@ -110,8 +111,8 @@ final class ClusterModeCheck {
   }
 
   private static String adviceForOneJvm(Config config) {
-    return "For a store of its own in one JVM, write include classpath(\"pekko-raft-persistence\")"
-        + " instead of \""
+    return "To run a separate event store in this JVM alone, write include"
+        + " classpath(\"pekko-raft-persistence\") instead of \""
         + includeOf(config)
         + "\"";
   }

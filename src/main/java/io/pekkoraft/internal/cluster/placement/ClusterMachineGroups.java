@@ -165,9 +165,10 @@ final class ClusterMachineGroups implements MachineGroups {
                 Problem.notReady(
                     "This node has a replica of the machine group "
                         + name
-                        + ", and waits for ClusterRaft.init. After "
+                        + ", and waits for ClusterRaft.init to be called for that group. Once the"
+                        + " node has run for "
                         + INIT_PATIENCE.toSeconds()
-                        + " s, it is ready without it."))
+                        + " s, the missing call no longer keeps it from being ready."))
         .toList();
   }
 }

@@ -337,10 +337,12 @@ public final class ClusterPlacement implements Placement {
     return isInUnverifiedCluster()
         ? Optional.of(
             Problem.notReady(
-                "This node holds its requests until the oldest storing member of the Pekko Cluster"
-                    + " reports the same placement table, and that table records this node. If"
-                    + " this lasts, one of the two has the data directory of another cluster, or"
-                    + " the group "
+                "This node delays its requests until it has verified that it has joined the right"
+                    + " cluster: the oldest member of the Pekko Cluster that has a data directory"
+                    + " must report the same placement table (the record of which nodes hold the"
+                    + " replicas), and that table must list this node. If this persists, either"
+                    + " this node or that member has the data directory of another cluster, or the"
+                    + " group "
                     + PlacementTable.GROUP
                     + " has no quorum."))
         : Optional.empty();

@@ -43,8 +43,8 @@ final class MachineChecks {
       throw new IllegalArgumentException(
           "The machine group "
               + name
-              + " must use the journal and the snapshot directory of its node. Remove these from"
-              + " its settings.");
+              + " must use the Raft journal and the snapshot directory of its node. Remove the"
+              + " journal plugin and the snapshot directory from the group's settings.");
     }
     RaftNode.find(system).ifPresent(node -> node.requireSupported(values));
     if (Placement.hasDataDir(system)) {
@@ -67,10 +67,10 @@ final class MachineChecks {
 
   static IllegalArgumentException nameOfPlainGroup(String name) {
     return new IllegalArgumentException(
-        "A plain group on this node has the name "
+        "A plain group (one that is spawned with RaftGroup) on this node has the name "
             + name
-            + ", or has left data under it. Choose another name for the machine group, or delete"
-            + " the plain group.");
+            + ", or has left data under that name. Choose another name for the machine group, or"
+            + " delete the plain group.");
   }
 
   static IllegalArgumentException inUse(String name, List<String> nodes) {

@@ -105,8 +105,8 @@ record OutdatedReplicas(
                       + group
                       + " from before the last recovery, but does not answer ("
                       + ExceptionCauses.reasonOf(failure)
-                      + "). Nothing was changed. Try again, or stop that node and name it as"
-                      + " lost.");
+                      + "). Nothing was changed. Try again, or stop that node and name it as lost"
+                      + " in the arguments of `pekko-raft recover`.");
             });
   }
 

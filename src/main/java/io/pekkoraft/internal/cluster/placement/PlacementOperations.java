@@ -361,8 +361,9 @@ public final class PlacementOperations {
             .orElseThrow(
                 () ->
                     new IllegalStateException(
-                        "Only a node with an open data directory knows the versions of all nodes."
-                            + " Ask such a node."));
+                        "This node does not know which format versions the nodes support, because"
+                            + " it has no data directory or has not opened it. Send the request to"
+                            + " a running node that has a data directory."));
     return UpgradeStatus.of(table, directory);
   }
 }

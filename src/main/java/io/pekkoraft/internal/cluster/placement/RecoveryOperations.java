@@ -186,7 +186,7 @@ public final class RecoveryOperations {
               if (known.table().orElseThrow().version() < next.version()) {
                 throw new IllegalStateException(
                     "This node has not saved the recovered placement yet. Check its log and its"
-                        + " disk, then ask for a new plan.");
+                        + " disk, then run `pekko-raft recover` again to get a new recovery plan.");
               }
               return done;
             });
@@ -264,8 +264,8 @@ public final class RecoveryOperations {
       throw new IllegalArgumentException(
           "The nodes "
               + names(table, unnamed)
-              + " do not answer. Nothing was changed. Start them, or name them as lost if their"
-              + " data is gone permanently.");
+              + " do not answer. Nothing was changed. Start them, or name them as lost in the"
+              + " arguments of `pekko-raft recover` if their data is gone permanently.");
     }
     return lost;
   }

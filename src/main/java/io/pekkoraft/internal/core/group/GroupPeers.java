@@ -115,13 +115,14 @@ public record GroupPeers(
                     + ", "
                     + node
                     + ", does not answer this node. Check that it is running and can be reached. If"
-                    + " it does not know this node, it needs pekko-raft.node.accept-newcomers ="
-                    + " on.")
+                    + " that node does not know this node's address, that node needs"
+                    + " pekko-raft.node.accept-newcomers = on.")
         .or(
             () ->
                 Optional.of(
                     peer
-                        + " does not run in this actor system, which knows no other node for it."));
+                        + " does not run in this actor system, and no other node is known to run"
+                        + " that peer."));
   }
 
   @Override

@@ -96,8 +96,9 @@ final class JournalConfigCheck implements Extension {
             .getString(pluginId + ".class")
             .startsWith("io.pekkoraft.internal.store.plugin.")) {
       throw new IllegalArgumentException(
-          "pekko-raft.wal.journal-plugin-id names the replicated journal, which itself needs the"
-              + " peers' journal. Remove the setting, or name another plugin.");
+          "pekko-raft.wal.journal-plugin-id names the replicated journal, but Raft peers can't"
+              + " store their logs there, because that journal itself runs on Raft peers. Remove"
+              + " the setting, or name another plugin.");
     }
     var defaults = config.getConfig("pekko.persistence.journal-plugin-fallback");
     var plugin =

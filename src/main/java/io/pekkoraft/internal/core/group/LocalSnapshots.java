@@ -121,7 +121,7 @@ public final class LocalSnapshots {
             + group
             + " on this node has applied the log up to index "
             + barrier
-            + ". Send the command to another node.");
+            + ". Request the backup from another node.");
   }
 
   /**

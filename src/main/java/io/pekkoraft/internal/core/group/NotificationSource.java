@@ -191,6 +191,6 @@ public final class NotificationSource<T>
         SubscriptionFailed.Reason.UNAVAILABLE,
         "The subscription to group "
             + peers.group()
-            + " was cancelled, or its actor system terminates.");
+            + " was cancelled, or its actor system is terminating.");
   }
 }

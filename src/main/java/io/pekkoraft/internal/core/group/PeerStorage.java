@@ -160,9 +160,10 @@ public final class PeerStorage {
       throw new IllegalStateException(
           "Group "
               + group
-              + " is not bootstrapped, because the journal has lost acknowledged writes, which may"
-              + " include the whole group. Restore a backup. To start with an empty group, stop"
-              + " the node and run `pekko-raft recover --data DIR --actors`.");
+              + " is not bootstrapped, because the embedded journal (this node's write-ahead log)"
+              + " has lost acknowledged writes, which may include all data of the group. Restore a"
+              + " backup. To start with an empty group, stop the node and run `pekko-raft recover"
+              + " --data DIR --actors`.");
     }
   }
 

@@ -71,7 +71,9 @@ public record NodeSettings(
       throw invalidSetting(
           "heartbeat-interval",
           heartbeatInterval,
-          "must be at least " + SettingsReader.text(min) + " between nodes");
+          "must be at least "
+              + SettingsReader.text(min)
+              + " for peers that communicate over the network");
     }
   }
 

@@ -153,7 +153,7 @@ public interface NodeTransport {
             + bytes
             + " bytes, but at most "
             + maxBytes
-            + " bytes can be sent between nodes. Send less at once, or raise "
+            + " bytes can be sent between nodes. Make the request or its result smaller, or raise "
             + MAX_FRAME_SIZE
             + " on all nodes.");
   }

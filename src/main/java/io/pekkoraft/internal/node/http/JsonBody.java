@@ -110,7 +110,7 @@ final class JsonBody {
     for (var value : field.isArray() ? field : List.of(field)) {
       if (value.isNull() || !seen.add(value)) {
         throw ProblemException.badRequest(
-            "\"" + name + "\" must have no null, and no value twice.");
+            "\"" + name + "\" must not be null, and must not contain null or duplicate values.");
       }
     }
   }

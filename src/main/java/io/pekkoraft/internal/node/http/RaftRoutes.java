@@ -255,7 +255,8 @@ public final class RaftRoutes extends AdminDirectives {
           HttpProblem.UNPROCESSABLE_CONTENT,
           "The placement chooses the members of "
               + admin.name()
-              + ". Start a node to add replicas, or use `ctl drain` to remove them.");
+              + " automatically, so you can't change them by hand. Instead, add a node to the"
+              + " cluster, or move all replicas off a node with `ctl drain`.");
     }
     var body = JsonBody.of(request, ChangeMembers.class);
     var change = new MembershipChange(body.add(), body.remove(), body.learners(), body.from());

@@ -48,12 +48,17 @@ record StatusRedaction(boolean isActive) {
               Kind.STATE_NOT_SERIALIZABLE,
               "can't take snapshots, because its state does not survive serialization"),
           Map.entry(Kind.TIMER_FAILED, "reports that the command of a timer has failed"),
-          Map.entry(Kind.LEADER_ACTOR_FAILING, "cannot run a leader's actor"),
+          Map.entry(Kind.LEADER_ACTOR_FAILING, "cannot run a LeaderActor of the application"),
           Map.entry(Kind.DATA_DAMAGED, "A node has damaged data."),
-          Map.entry(Kind.FILES_OUTVOTED, "A node keeps outvoted files."),
+          Map.entry(
+              Kind.FILES_OUTVOTED,
+              "A node keeps outvoted files (the files of a replica whose data differed from the"
+                  + " majority)."),
           Map.entry(Kind.ARCHIVE, "The archive has a problem."),
           Map.entry(Kind.ARCHIVE_REFUSED, "The cluster refuses to write to its archive."),
-          Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
+          Map.entry(
+              Kind.UNKNOWN,
+              "A node with a newer version of Pekko Raft reports a problem of an unknown kind."));
 
   /**
    * The kinds of problems in which only the {@link Problem#advice advice} may be sensitive, and is

@@ -79,7 +79,10 @@ final class StoredItems {
     var text = Optional.<String>empty();
     var unreadable = Optional.<String>empty();
     if (base64.isEmpty() || PayloadJson.uncompressedSize(base64.get()) > MAX_SHOWN_BYTES) {
-      unreadable = Optional.of("It exceeds 4 MiB. `pekko-raft ctl export` has it.");
+      unreadable =
+          Optional.of(
+              "The payload exceeds 4 MiB, so it is not decoded. To read it, use `pekko-raft ctl"
+                  + " export`.");
     } else {
       try {
         json = ApplicationCode.call(() -> entities.json(stored));

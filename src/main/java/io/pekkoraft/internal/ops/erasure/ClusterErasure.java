@@ -163,13 +163,15 @@ public final class ClusterErasure {
 
   private static String notErased(ErasureReport report) {
     return report.remaining().stream()
-        .map(it -> "Node " + it.node() + " has not erased. " + it.progress().detail())
+        .map(
+            it ->
+                "Node " + it.node() + " has not erased the deleted data. " + it.progress().detail())
         .collect(
             Collectors.joining(
                 " ",
                 "",
-                " A running node continues by itself as soon as nothing holds it up. Repeat this"
-                    + " call to wait for it."));
+                " A running node continues the erasure automatically as soon as nothing blocks it."
+                    + " Repeat this call to wait for the erasure to complete."));
   }
 
   private CompletionStage<Progress> answer(Call call) {
@@ -209,7 +211,8 @@ public final class ClusterErasure {
 
   private static ErasureReport waitingForArchive(ErasureReport report, Throwable failure) {
     var detail =
-        "The erasure must be noted in the archive, so that a standby erases too. "
+        "The erasure must be noted in the archive (the continuous backup), so that a standby also"
+            + " erases the deleted data. "
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));

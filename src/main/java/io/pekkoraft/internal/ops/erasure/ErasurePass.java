@@ -74,7 +74,9 @@ final class ErasurePass {
      * Waits for the deletion of the checkpoints that exist when this state begins. A checkpoint has
      * hard links to database files, and so keeps the files that RocksDB has replaced.
      */
-    ENDING_CHECKPOINTS("It waits for a backup, an export, or a copy to another node to end."),
+    ENDING_CHECKPOINTS(
+        "It waits until a backup, an export, or the copying of a replica to another node has"
+            + " finished."),
 
     EMPTYING_QUARANTINE("It waits for its damaged replicas to be copied again from other nodes.");
 

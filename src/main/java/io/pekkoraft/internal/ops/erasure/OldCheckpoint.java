@@ -55,8 +55,9 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   void endIfDue(Patience patience) {
     if (patience == Patience.NONE && !isGone()) {
       LOG.warn(
-          "A copy or a backup of {} has to begin again, because it holds deleted data whose"
-              + " deadline is near. If this repeats, raise pekko-raft.event-store.erase-within.",
+          "A replica copy or a backup of {} is aborted and has to start again, because its"
+              + " checkpoint contains deleted data whose erasure deadline is near. If this repeats,"
+              + " raise pekko-raft.event-store.erase-within.",
           replica.name());
       replica.deleteCheckpoint(id);
     } else if (patience.endsStalledCopies()) {

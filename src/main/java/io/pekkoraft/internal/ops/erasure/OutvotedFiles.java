@@ -91,7 +91,8 @@ public final class OutvotedFiles {
               throw new IllegalStateException(
                   "Node "
                       + name
-                      + " has not confirmed the release. Repeat the command. Cause: "
+                      + " has not confirmed that it has released its outvoted files. Repeat the"
+                      + " command. Cause: "
                       + ExceptionCauses.reasonOf(failure));
             });
   }

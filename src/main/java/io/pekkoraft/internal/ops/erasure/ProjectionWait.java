@@ -183,13 +183,18 @@ final class ProjectionWait {
                 groups.stream()
                     .flatMap(List::stream)
                     .findFirst()
-                    .map(name -> "It waits for the old rows of view " + name + " to be swept."));
+                    .map(
+                        name ->
+                            "It waits for the old rows of view "
+                                + name
+                                + " to be removed in the background."));
   }
 
   private CompletionStage<Optional<String>> waitingFor(
       Collection<String> holders, EventClient client) {
     if (holders.isEmpty() || isForced) {
-      return completedStage(Optional.of("It waits for deleted events to be swept."));
+      return completedStage(
+          Optional.of("It waits for deleted events to be removed in the background."));
     }
     return ProjectionCalls.list(client, /* mayBeStale= */ true, TIMEOUT)
         .thenApply(
@@ -203,9 +208,9 @@ final class ProjectionWait {
                             .map(ProjectionWait::whyStandingStill)
                             .collect(Collectors.joining())
                         + "Let them catch up; `pekko-raft ctl projections` shows whether they fail"
-                        + " or are stopped. If the application no longer has one of them, remove"
-                        + " it with `ctl drop`. As a last resort, let them miss the data with `ctl"
-                        + " erase --force`."));
+                        + " or are stopped. If the application no longer has one of them, remove it"
+                        + " with `ctl drop`. As a last resort, run `ctl erase --force`; these"
+                        + " projections then never process the deleted data."));
   }
 
   /**

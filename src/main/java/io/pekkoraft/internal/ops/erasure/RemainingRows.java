@@ -141,7 +141,7 @@ final class RemainingRows {
         .findFirst()
         .map(
             table ->
-                "has run releases with and without its "
+                "has processed events in a release of the application that does not declare its "
                     + (table.name().isEmpty() ? "unnamed table" : "table " + table.name()));
   }
 
@@ -211,7 +211,7 @@ final class RemainingRows {
         + " may still have rows of deleted data, because it "
         + reason
         + (build.rebuilding().isPresent()
-            ? ". The erasure waits for the end of its rebuild."
+            ? ". The erasure waits until the rebuild of the view has finished."
             : ". Finish any rollout, correct the handler if it has failed, and run `pekko-raft ctl"
                 + " rebuild "
                 + name

@@ -43,12 +43,16 @@ final class ReplicaPass {
    */
   private enum State {
     RECEIVING_COPY("a copy of %s from another node"),
-    SWEEPING("a large deletion in %s"),
-    CATCHING_UP("the leader of %s"),
+    SWEEPING("a large deletion in %s to finish"),
+    CATCHING_UP("its replica to catch up with the leader of %s"),
     SYNCING_LOG("its disk"),
-    DISCARDING_LOG("a snapshot of %s, and for followers that are behind"),
+    DISCARDING_LOG(
+        "a snapshot of %s, and for lagging followers to catch up, so that it can discard old Raft"
+            + " log entries"),
     RELEASING_BATCHES("the archive to store the last writes of %s"),
-    CLOSING_HANDLES("a read of %s, such as that of the scrub, to end"),
+    CLOSING_HANDLES(
+        "a read of %s to finish, for example a read by the scrub (the background check for corrupt"
+            + " data)"),
     REWRITING("RocksDB to rewrite the files of %s"),
     DELETING_FILES("RocksDB to delete the old files of %s"),
     DONE("nothing");

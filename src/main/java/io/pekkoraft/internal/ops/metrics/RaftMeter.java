@@ -43,7 +43,9 @@ public enum RaftMeter {
    * its subscribers while it applied one command.
    */
   NOTIFICATION_GAPS(
-      "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
+      "notification.gaps",
+      "Times that a peer has rejected a subscriber's request, because the peer no longer had the"
+          + " requested notifications."),
   CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
   ELECTION("election", "Time from becoming a candidate to being elected."),
   WARNINGS("warnings", "Events that may require action by an operator."),
@@ -56,7 +58,7 @@ public enum RaftMeter {
   MEMBER_LEASE(
       "member.lease",
       Unit.SECONDS,
-      "Time until this node downs itself, unless its lease is renewed."),
+      "Time until this node downs itself, unless its lease on cluster membership is renewed."),
   CLUSTER_MOVES("cluster.moves", "Replicas that are being moved."),
   CLUSTER_MORE_GROUPS_NEEDED(
       "cluster.more.groups.needed", "1 while a single replica takes more than half of a disk."),
@@ -67,7 +69,9 @@ public enum RaftMeter {
       "cluster.tolerated.failures", "Further nodes that may fail before a group loses its quorum."),
   /** The archive is the continuous backup. */
   ARCHIVE_AGE(
-      "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
+      "archive.age",
+      Unit.SECONDS,
+      "Age of the newest instant that can be restored from the archive (the continuous backup)."),
   /**
    * The archive has a warning in these cases: it has recently lost writes, or a file in it is
    * missing or corrupt; a clock fault has made the timestamps of its newest writes unreliable; or
@@ -75,19 +79,25 @@ public enum RaftMeter {
    */
   ARCHIVE_WARNINGS(
       "archive.warnings",
-      "Warnings of the archive: a recent loss, uncertain times, or a late scrub or expiry."),
+      "Warnings about the archive (the continuous backup), such as recently lost writes, unreliable"
+          + " timestamps, or an overdue check for corrupt files or removal of old data."),
   /** A restore drill tests the archive by restoring it into a temporary directory. */
   ARCHIVE_DRILL_TIME(
       "archive.drill.time",
       Unit.SECONDS,
-      "Time at which the last restore drill finished, in seconds since 1970."),
+      "Time at which the last restore drill (a test restore of the continuous backup) finished, in"
+          + " seconds since 1970."),
   ARCHIVE_DRILL_FAILED(
-      "archive.drill.failed", "1 if the last restore drill has failed, and 0 if it has passed."),
+      "archive.drill.failed",
+      "1 if the last restore drill (a test restore of the continuous backup) has failed, and 0 if"
+          + " it has passed."),
   /**
    * A deletion only hides data. The node must erase the hidden bytes from its files by a deadline.
    */
   ERASURE_OVERDUE(
-      "erasure.overdue", Unit.SECONDS, "Time since this node should have erased deleted data."),
+      "erasure.overdue",
+      Unit.SECONDS,
+      "Time by which this node has missed its deadline to erase deleted data from its files."),
   /**
    * The skew is normally relative to the time on which a majority of the nodes agrees. If that time
    * has recently jumped, the skew is measured as if it had not jumped.
@@ -95,12 +105,16 @@ public enum RaftMeter {
   CLOCK_SKEW(
       "clock.skew",
       Unit.SECONDS,
-      "Time by which the clock of this node is ahead; negative if it is behind."),
+      "Time by which the clock of this node is ahead of the time on which a majority of the nodes"
+          + " agrees; negative if it is behind."),
   /**
    * The wall-clock time is uncertain if the nodes' clocks have recently jumped, or if no majority
    * of the nodes agrees on the time.
    */
-  CLOCK_UNCERTAIN("clock.uncertain", "1 while the time is uncertain on this node, else 0."),
+  CLOCK_UNCERTAIN(
+      "clock.uncertain",
+      "1 while this node cannot trust the wall-clock time, because clocks have recently jumped or"
+          + " no majority of the nodes agrees on the time, else 0."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
       Unit.SECONDS,
@@ -109,7 +123,7 @@ public enum RaftMeter {
   CERTIFICATE_EXPIRY(
       "certificate.expiry",
       Unit.SECONDS,
-      "Time at which the first certificate of this node expires, in seconds since 1970."),
+      "Earliest expiry time among the TLS certificates of this node, in seconds since 1970."),
   READER_LAG(
       "reader.lag",
       Unit.SECONDS,
@@ -130,9 +144,13 @@ public enum RaftMeter {
    * then 0.
    */
   PROJECTION_MISSED_EVENTS(
-      "projection.missed.events", "1 if a projection lacks events, and that was not accepted."),
+      "projection.missed.events",
+      "1 if a projection has missed events, and neither the application nor an operator has"
+          + " accepted the loss."),
   /** Deleted events stay on disk for a limited time if a projection has not processed them yet. */
-  PROJECTION_HELD_EVENTS("projection.held.events", "Deleted events that wait for a projection."),
+  PROJECTION_HELD_EVENTS(
+      "projection.held.events",
+      "Deleted events that are kept on disk because a projection has not processed them yet."),
   VIEW_ROWS("view.rows", "Rows of a view."),
   VIEW_SIZE(
       "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
@@ -144,13 +162,15 @@ public enum RaftMeter {
   DATA_RETAINED(
       "data.retained",
       Unit.BYTES,
-      "Writes that this node keeps for a copy, a backup or the archive."),
+      "Size of the recent writes that this node keeps because a backup, the archive (the continuous"
+          + " backup) or a node that copies a replica still has to read them."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",
-      "Most new leaders that one group of this node has had in the last 15 minutes."),
+      "Highest number of leader changes that any group on this node has had in the last 15"
+          + " minutes."),
   FOLLOWER_LAG_MAX(
       "follower.lag.max",
-      "Most entries that a follower has not acknowledged to a leader on this node."),
+      "Highest number of entries that any follower has not acknowledged to a leader on this node."),
   PEERS("peers", "Peers on this node in all groups, by role."),
   LEADER("leader", "1 for a peer that leads, 0 for one that does not."),
   TERM("term", "Current term of a peer."),
@@ -182,11 +202,18 @@ public enum RaftMeter {
   ENTITY_FAILURES(
       "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
   /** The bytes read by the scrub, which is a rate-limited background check for corrupt data. */
-  SCRUB_SIZE("scrub.size", Unit.BYTES, "Bytes that have counted against the scrub's rate."),
-  SCRUB_PASSES("scrub.passes", "Passes of the scrub that have checked everything."),
+  SCRUB_SIZE(
+      "scrub.size",
+      Unit.BYTES,
+      "Bytes read by the scrub (the background check for corrupt data), as counted for its rate"
+          + " limit."),
+  SCRUB_PASSES(
+      "scrub.passes", "Complete runs of the scrub (the background check for corrupt data)."),
   /** Also counts the damage that was found by an ordinary read or while starting. */
   SCRUB_FINDINGS(
-      "scrub.findings", "How often the scrub, a read or a start has found damaged data."),
+      "scrub.findings",
+      "Times that damaged data was found by the scrub (the background check for corrupt data), by"
+          + " an ordinary read, or during startup."),
   SCRUB_UNREPAIRED(
       "scrub.unrepaired", "Cases of damaged data that have been found and are not repaired yet."),
   /**
@@ -196,17 +223,21 @@ public enum RaftMeter {
    */
   SCRUB_OUTVOTED(
       "scrub.outvoted",
-      "Replica databases whose data differed from the majority, and that are kept until they are"
-          + " released."),
+      "Replica databases whose data differed from the majority, and that are kept for inspection"
+          + " until `ctl release-outvoted` or an erasure releases them for deletion."),
 
   JOURNAL_SYNC("journal.sync", "Time for a write to disk, including its sync."),
-  JOURNAL_WRITES("journal.writes", "Writes that were synced."),
-  JOURNAL_SIZE("journal.size", Unit.BYTES, "Bytes that were synced."),
+  JOURNAL_WRITES("journal.writes", "Writes to the write-ahead log that were synced to disk."),
+  JOURNAL_SIZE(
+      "journal.size",
+      Unit.BYTES,
+      "Bytes of the writes to the write-ahead log that were synced to disk."),
   JOURNAL_FAILURES("journal.failures", "Writes that failed, for example on a full disk."),
   JOURNAL_QUEUE("journal.queue", "Writes that wait for the disk."),
   JOURNAL_QUEUE_SIZE(
       "journal.queue.size", Unit.BYTES, "Bytes of the writes that wait for the disk."),
-  JOURNAL_FREE("journal.free", Unit.BYTES, "Free space on the journal's disk.");
+  JOURNAL_FREE(
+      "journal.free", Unit.BYTES, "Free space on the disk that holds the write-ahead log.");
 
   private enum Unit {
     NONE(null),

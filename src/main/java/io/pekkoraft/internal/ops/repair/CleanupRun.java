@@ -287,7 +287,9 @@ public final class CleanupRun {
   private static Throwable explainReset(String id, Throwable failure) {
     return ExceptionCauses.unwrapped(failure) instanceof SequenceConflict conflict
         ? new IllegalStateException(
-            id + " was deleted, but its numbers are not reset, because it was then written again.",
+            id
+                + " was deleted, but its sequence numbers are not reset, because the entity was"
+                + " written again after the deletion.",
             conflict)
         : failure;
   }
@@ -369,7 +371,7 @@ public final class CleanupRun {
       }
       parts.add(
           has(RepairOption.RESET_NUMBERS)
-              ? "the id with its numbers"
+              ? "the id with its sequence number and revision"
               : "its entry in the list of ids");
     }
     return parts;
@@ -406,9 +408,12 @@ public final class CleanupRun {
         consequences.noteProjections(entity, SequenceRange.ALL, entity.hasState());
         if (consequences.hasOtherSnapshotStore) {
           consequences.note(
-              "Snapshots in the application's other store stay, and recoveries use them.");
+              "Snapshots in the application's default snapshot store, which is not part of Pekko"
+                  + " Raft, are not deleted, and entities still recover from them.");
           if (cleanup.byPrefix() && !entity.hasData()) {
-            risks.add("It looks empty, but may have a snapshot in the application's other store.");
+            risks.add(
+                "The entity looks empty, but may have a snapshot in the application's default"
+                    + " snapshot store, which is not part of Pekko Raft.");
           }
         }
       }

@@ -40,7 +40,8 @@ public record EventReplacement(
     UnaryOperator<Payload> edit,
     Set<RepairOption> options) {
   static final String RUNNING_ACTOR =
-      "A running actor keeps its old state, and its snapshots are refused. Restart it.";
+      "A running actor of the entity keeps its old state, and its new snapshots are rejected."
+          + " Restart the actor.";
 
   /**
    * Checks the replacement, and performs it unless it is rejected as too risky or {@code isPreview}
@@ -91,8 +92,9 @@ public record EventReplacement(
     var drops = !options.contains(RepairOption.KEEP_SNAPSHOTS);
     if (drops && consequences.hasOtherSnapshotStore) {
       risks.add(
-          "Snapshots in the application's other store may include the event. Delete them there, and"
-              + " then choose to keep the snapshots.");
+          "Snapshots in the application's default snapshot store, which is not part of Pekko Raft,"
+              + " may include the event. Delete them there, and then repeat the replacement with"
+              + " the option to keep snapshots (--keep-snapshots).");
     }
     var snapshots = entity.snapshotsIn(sequenceNr, Long.MAX_VALUE);
     if (!snapshots.isEmpty() && drops) {
@@ -104,7 +106,7 @@ public record EventReplacement(
       consequences.note(
           "The old event stays part of "
               + CleanupRun.describe(snapshots)
-              + ", and so of each recovery.");
+              + ", so the replacement has no effect on the state that the entity recovers.");
     }
 
     var change = RepairImpact.change(entity, action, risks, options);

@@ -109,7 +109,7 @@ final class RepairImpact {
             .findFirst();
     if (withoutEvents.isPresent()) {
       return List.of(
-          "It could not recover: this store has no events for snapshot "
+          "After this change, the entity could not recover: this store has no events for snapshot "
               + withoutEvents.get()
               + ".");
     }
@@ -124,7 +124,9 @@ final class RepairImpact {
             .lastGap();
     if (gap > kept.orElse(0L)) {
       return List.of(
-          "It could not recover without event " + gap + ", unless that write was rejected.");
+          "After this change, the entity could not recover without event "
+              + gap
+              + ", which is missing. This is harmless if the write of that event was rejected.");
     }
     return ofRecovering(entity, kept, entity.firstEvent());
   }
@@ -142,7 +144,9 @@ final class RepairImpact {
     var needed = snapshot.orElse(entity.erasedAt()) + 1;
     if (needed < firstEvent) {
       return List.of(
-          "It could not recover without " + CleanupRun.describe(needed, firstEvent - 1) + ".");
+          "After this change, the entity could not recover without "
+              + CleanupRun.describe(needed, firstEvent - 1)
+              + ".");
     }
     return snapshot
         .flatMap(
@@ -150,7 +154,11 @@ final class RepairImpact {
         .flatMap(it -> whyUnreadable(it.payload()))
         .map(
             reason ->
-                List.of("It could not recover from snapshot " + snapshot.get() + ": " + reason))
+                List.of(
+                    "After this change, the entity could not recover from snapshot "
+                        + snapshot.get()
+                        + ": "
+                        + reason))
         .orElse(List.of());
   }
 

@@ -194,11 +194,18 @@ public final class ClusterDiagnosis {
     var mib = disk.retainedBytes() >> 20;
     if (mib >= 64 && disk.retainedBytes() > disk.freeBytes() / 10) {
       var text =
-          "Node " + node + " keeps " + mib + " MiB of writes for a copy, a backup or the archive.";
+          "Node "
+              + node
+              + " keeps "
+              + mib
+              + " MiB of writes that a replica copy to another node, a backup or the archive (the"
+              + " continuous backup) has not fetched yet.";
       problems.add(
           Problem.of(Kind.WRITES_RETAINED, text)
               .withNodes(List.of(node))
-              .withAdvice("Check that it makes progress, or enlarge the disk."));
+              .withAdvice(
+                  "Check that the copy, the backup or the archive makes progress, or enlarge the"
+                      + " disk."));
     }
   }
 
@@ -266,7 +273,8 @@ public final class ClusterDiagnosis {
   private String adviceForUnavailableGroups() {
     var first =
         down.isEmpty()
-            ? "If no election ends this within seconds, `ctl explain` tells why."
+            ? "If an election does not make the groups available within seconds, run `ctl explain`"
+                + " to see why."
             : "Start the nodes that are down.";
     return groups.stream().anyMatch(in(GroupState.UNAVAILABLE).and(Group::placed))
         ? first + " " + LAST_RESORT
@@ -310,7 +318,7 @@ public final class ClusterDiagnosis {
   }
 
   static Problem ofLateScrub(String node, String advice) {
-    var text = "The scrub of " + node + " does not end within its interval.";
+    var text = "The scrub of " + node + " does not finish within its interval.";
     return Problem.of(Kind.SCRUB_LATE, text).withNodes(List.of(node)).withAdvice(advice);
   }
 

@@ -62,7 +62,8 @@ public final class RolloutLatch {
     CompletableFuture.completedStage(ClusterMonitor.get(system))
         .thenCompose(ClusterMonitor::freshStatus)
         .thenApply(StopRules::whyHoldRollout)
-        .exceptionally(failure -> Optional.of("The groups can't be asked: " + failure))
+        .exceptionally(
+            failure -> Optional.of("The status of the groups could not be collected: " + failure))
         .thenAccept(
             latest -> {
               reason = latest;

@@ -81,7 +81,8 @@ public final class StopRules {
                             .anyMatch(replica -> needs(group, replica.node())))
             .toList();
     if (!waiting.isEmpty()) {
-      return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
+      return Optional.of(
+          "If one more node stopped, " + describe(cluster, waiting) + remedy(cluster));
     }
     // Also wait while a replica is being moved away from this node. The status names the source of
     // a move by node name, so this includes a move from the data directory that this node had
@@ -144,6 +145,7 @@ public final class StopRules {
     var replaced = cluster.moves().stream().flatMap(move -> move.from().stream()).toList();
     return downNodes(cluster).allMatch(replaced::contains)
         ? " `pekko-raft ctl placement` shows the progress."
-        : " Start the nodes that are down, or give them up with `pekko-raft ctl declare-lost`.";
+        : " Start the nodes that are down, or, if they are gone permanently, declare them lost with"
+            + " `pekko-raft ctl declare-lost`.";
   }
 }

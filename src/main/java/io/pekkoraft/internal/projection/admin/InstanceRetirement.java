@@ -56,10 +56,10 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
             lacks -> {
               if (lacks) {
                 throw refusal(
-                    "it has not processed all events of its source. Start it until its lag is 0. To"
-                        + " do without these events"
+                    "it has not processed all events of its source. Run the instance until its lag"
+                        + " is 0. To retire it without processing these events"
                         + (state.view().isPresent() ? ", which makes the view incomplete" : "")
-                        + ", force it (--force)");
+                        + ", force the retirement (--force)");
               }
               var revision = state.offsetOf(key).revision();
               return stored.write(
@@ -91,8 +91,9 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
         throw refusal(
             "instance "
                 + other.key()
-                + " reads other slices of the same entity type. Start an instance for its slices,"
-                + " which takes them over");
+                + " reads other slices of the same entity type. Instead, start an instance that"
+                + " reads the slices of the instance that you want to retire. It will take those"
+                + " slices over");
       }
     }
     var hasOtherSource =
@@ -104,8 +105,8 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
                         : !it.sources().stream().map(Feed::inAllSlices).allMatch(own::contains));
     if (!hasOtherSource) {
       throw refusal(
-          "the projection reads no other source. Start it, or remove the whole projection with"
-              + " `pekko-raft ctl drop "
+          "the projection reads no other source. Start the instance again, or remove the whole"
+              + " projection with `pekko-raft ctl drop "
               + state.name()
               + "`");
     }

@@ -45,8 +45,8 @@ final class ProjectionProblems {
     return Optional.of(
         Problem.of(Problem.Kind.PROJECTION_INCOMPLETE, "Projection " + name + " has missed events.")
             .withAdvice(
-                "Restore a time before they were removed, or accept that they are missing:"
-                    + " `pekko-raft ctl rebuild "
+                "Restore the cluster to a time before the events were removed, or accept that they"
+                    + " are missing: `pekko-raft ctl rebuild "
                     + name
                     + " --force`."));
   }
@@ -83,10 +83,10 @@ final class ProjectionProblems {
     var advice =
         isPaused
             ? "Run `pekko-raft ctl resume " + name + "`."
-            : "Start what `pekko-raft ctl projections "
+            : "Start the instances that `pekko-raft ctl projections "
                 + name
-                + "` lists as stopped. If the application no longer has it, remove one instance"
-                + " with `ctl retire`, or the projection with `ctl drop`.";
+                + "` lists as stopped. If the application no longer has them, remove each instance"
+                + " with `ctl retire`, or the whole projection with `ctl drop`.";
     return Optional.of(
         Problem.of(Problem.Kind.PROJECTION_HOLDS_DELETIONS, text).withAdvice(advice));
   }
@@ -104,7 +104,7 @@ final class ProjectionProblems {
     var text =
         "View "
             + status.name()
-            + " answers no query by "
+            + " can't be queried by index "
             + String.join(", ", indexes)
             + ", because the index can't be computed for some rows.";
     return Optional.of(

@@ -152,7 +152,8 @@ public record ProjectionSkips(
         .thenApply(
             listed -> {
               if (!listed.contains(true)) {
-                throw notSkipped(key, offset, failingAt(status, key), "does not fail on it");
+                throw notSkipped(
+                    key, offset, failingAt(status, key), "is not failing on that event");
               }
               return Done.done();
             });
@@ -182,9 +183,9 @@ public record ProjectionSkips(
                     key,
                     offset,
                     Optional.empty(),
-                    "has not failed on it again within "
+                    "has not failed on that event again within "
                         + stored.timeout().toMillis()
-                        + " ms. It will still skip the event if it does");
+                        + " ms. The instance will still skip the event if it fails on it later");
               }
               return Done.done();
             })
@@ -247,7 +248,11 @@ public record ProjectionSkips(
         .thenApply(
             isListed -> {
               if (!isListed && !state.skips().hasUnlisted()) {
-                throw notSkipped(key, offset, Optional.empty(), "has got another order");
+                throw notSkipped(
+                    key,
+                    offset,
+                    Optional.empty(),
+                    "has received another request to skip an event in the meantime");
               }
               return true;
             });

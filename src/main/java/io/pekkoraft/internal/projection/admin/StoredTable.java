@@ -188,7 +188,9 @@ public final class StoredTable {
   private CompletionStage<Boolean> delete(long build, String key, int attempt) {
     if (attempt > DELETE_ATTEMPTS) {
       throw new Overloaded(
-          "The row keeps changing. Pause " + stored.name() + ", and delete it again.");
+          "The row keeps changing. Pause projection "
+              + stored.name()
+              + ", and try to delete the row again.");
     }
     return read(build, key)
         .thenApply(row -> row.value().map(it -> deletion(stored.name(), build, row)))

@@ -74,10 +74,12 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   private void check(Instance owner, List<Feed> read, Feed common) {
     if (!Feed.without(inSlicesOf(common, read), sources).isEmpty()) {
       throw refusal(
-          "no longer reads all entity types that these slices were read with, and would pass the"
-              + " events of the others. On an old node during a deployment that adds a type, this"
-              + " error ends when the node is replaced. Otherwise keep each type in the list, and"
-              + " let the handler ignore its events. Or "
+          "no longer reads all entity types that the projection has been reading in the instance's"
+              + " slices, so its offset would move past unprocessed events of the omitted types. If"
+              + " this node still runs the old release during a deployment that adds a type, the"
+              + " error disappears when the node is replaced. Otherwise keep all entity types in"
+              + " the source, and let the handler ignore the events that it does not need."
+              + " Alternatively, "
               + (state.view().isPresent()
                   ? "run `pekko-raft ctl rebuild "
                       + state.name()

@@ -173,10 +173,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   private SequenceConflict sameSlices(Register request, Instance other) {
     return refusal(
         request,
-        "would read the very slices of instance "
+        "would read exactly the same slices as instance "
             + other.key()
             + ", but a projection processes each slice only once. If it replaces that instance,"
-            + " give it the same key. If it has another job, give its projection another name.");
+            + " give it the same key. If it serves a different purpose, give its projection another"
+            + " name.");
   }
 
   private SequenceConflict overlapInView(Register request, Instance other) {
@@ -185,10 +186,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
         "may read events that instance "
             + other.key()
             + " has read by another query or under another key, so the view would get them twice or"
-            + " not at all. Let the instances of a view read either different tags, or slices. Give"
-            + " the projection another name, or run `pekko-raft ctl rebuild "
+            + " not at all. Let the instances of a view read either different tags or slice ranges,"
+            + " but not a mix of both. To change the queries, give the projection another name, or"
+            + " run `pekko-raft ctl rebuild "
             + state.name()
-            + "` when all nodes have this version.");
+            + "` when all nodes have this release.");
   }
 
   private SequenceConflict otherKindOfQuery(Register request, Instance other) {

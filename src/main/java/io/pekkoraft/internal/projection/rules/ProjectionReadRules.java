@@ -93,8 +93,8 @@ record ProjectionReadRules(StoredBuild build) implements ProjectionRequestHandle
               + view.indexes().failedRows().get(index)
               + " of the rows. `pekko-raft ctl projections "
               + build.name()
-              + "` shows the cause. Deploy a release that corrects the index, which fills it"
-              + " again.");
+              + "` shows the cause. Deploy a release that corrects the index. The projection then"
+              + " fills the index again.");
     } else if (!view.isComplete(index)) {
       throw new SequenceConflict(
           "Index "

@@ -152,9 +152,9 @@ record RegistrationRules(StoredBuild build) {
       throw new SequenceConflict(
           "The rebuild of view "
               + build.name()
-              + " waits for a release with version "
+              + " waits for a release with view version "
               + served.version()
-              + ", but this node has version "
+              + ", but this node declares view version "
               + own.version()
               + ". If you have rolled back, run `pekko-raft ctl roll-back "
               + build.name()
@@ -189,7 +189,7 @@ record RegistrationRules(StoredBuild build) {
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
             + build.name()
-            + "` when all nodes have this version"
+            + "` when all nodes have this release"
             + (hasView ? "." : ", and then again with --finish.");
     if (hasView ? state.view().isEmpty() && !state.offsets().isEmpty() : state.view().isPresent()) {
       throw new SequenceConflict(
@@ -197,7 +197,8 @@ record RegistrationRules(StoredBuild build) {
               + build.name()
               + " can't continue "
               + (hasView ? "with" : "without")
-              + " a view, because the view would lack events before its offsets."
+              + " a view, because the projection's offsets would then include events that were"
+              + " never applied to the view."
               + remedy);
     }
   }

@@ -119,10 +119,10 @@ record RejectionRules(StoredBuild build) {
       throw new SequenceConflict(
           "View "
               + build.name()
-              + " can't be read, because it has only a part of its rows: its instance "
+              + " can't be read, because it has only a part of its rows: projection instance "
               + rejections.get(0).instance()
-              + " was rejected, since events of its source were deleted. To do without these"
-              + " events, run `pekko-raft ctl rebuild "
+              + " was rejected when it tried to start, since events of its source were deleted. To"
+              + " accept a view without these events, run `pekko-raft ctl rebuild "
               + build.name()
               + " --force`, or wrap the source with RaftProjection.acceptingGap. If the application"
               + " no longer starts that instance, run `pekko-raft ctl retire "

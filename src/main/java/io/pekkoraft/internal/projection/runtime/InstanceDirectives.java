@@ -40,12 +40,14 @@ final class InstanceDirectives {
      * builds with even numbers, and the other takes those with odd numbers (see {@link
      * BuildSelector}). Outside a rebuild there is only one build, so one of the actors waits.
      */
-    OTHER_LANE("waits for a rebuild."),
+    OTHER_LANE("has an idle second actor, which is only needed during a rebuild."),
     /**
      * The build is frozen, which means that it accepts no more envelopes, so that the new build of
      * a rebuild can catch up with it and replace it. The commits of a run would be rejected.
      */
-    FROZEN("leaves the old rows as they are, until the rebuild ends.");
+    FROZEN(
+        "has stopped updating the view's old rows, so that the rebuild can catch up and replace"
+            + " them.");
 
     /** The text that follows the id of the instance in the log message. */
     final String explanation;

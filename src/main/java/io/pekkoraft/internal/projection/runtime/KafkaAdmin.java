@@ -124,6 +124,6 @@ final class KafkaAdmin {
 
   private static IllegalStateException failure(Throwable cause) {
     return new IllegalStateException(
-        "It can't be checked whether the Kafka consumer would skip records: " + cause, cause);
+        "Failed to check whether the Kafka consumer would skip records: " + cause, cause);
   }
 }

@@ -151,8 +151,8 @@ final class KafkaCheck {
             throw new IllegalStateException(
                 "Partition "
                     + partition
-                    + " was created anew or truncated, so its new records would be taken for"
-                    + " processed ones. Rebuild the projection.");
+                    + " was re-created or truncated, so the projection would treat its new records"
+                    + " as already processed. Rebuild the projection.");
           }
         });
   }

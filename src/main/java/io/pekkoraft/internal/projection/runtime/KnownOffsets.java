@@ -143,7 +143,7 @@ final class KnownOffsets {
           throw new IllegalStateException(
               "The offset of partition "
                   + name.key()
-                  + " was set, so the instance starts again from there.");
+                  + " was set by an operator, so the instance restarts from the new offset.");
         }
         revisionsRead.put(name, offset.revision());
         if (mayAdopt(name, offset.value().map(decoder).orElse(null))) {
@@ -215,7 +215,10 @@ final class KnownOffsets {
   private void advance(Name name, Object offset) {
     if (isExact && isBefore(offset, position(name))) {
       throw new IllegalStateException(
-          "The offset of partition " + name.key() + " has gone back while another has advanced.");
+          "The offset of partition "
+              + name.key()
+              + " has moved backward in an envelope in which the offset of another partition has"
+              + " advanced.");
     } else if (isExact || offset instanceof Number) {
       rememberJump(name, offset);
       received.put(name, offset);

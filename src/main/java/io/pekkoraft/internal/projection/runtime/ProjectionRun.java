@@ -600,7 +600,7 @@ final class ProjectionRun<O, E> {
 
   private Done upkeepFailed(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);
-    LOG.warn("{} could not go on filling an index, and will retry: {}", id, cause.toString());
+    LOG.warn("{} could not continue filling an index, and will retry: {}", id, cause.toString());
     report(new InstanceProgress.UpkeepFailed(cause));
     return Done.done();
   }

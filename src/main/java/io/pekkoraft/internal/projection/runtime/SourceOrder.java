@@ -80,7 +80,7 @@ final class SourceOrder {
           problem
               + (losesEvent
                   ? " The stored offset may have passed that envelope already, so the projection is"
-                      + " marked as incomplete. Rebuild it after the correction."
+                      + " marked as incomplete. Correct the cause, and then rebuild the projection."
                   : ""));
       this.losesEvent = losesEvent;
     }
@@ -250,8 +250,9 @@ final class SourceOrder {
           "The source delivers offset "
               + textOf(offset)
               + " again, so its envelope would take effect twice. Give each envelope an offset of"
-              + " its own, and let the source begin after the offset that it gets. Remove a"
-              + " RestartSource, because the projection restarts its source by itself.",
+              + " its own, and make the source start after the offset that is passed to the"
+              + " SourceProvider. If the source uses a RestartSource, remove it, because the"
+              + " projection restarts its source by itself.",
           false);
     }
   }

@@ -77,7 +77,11 @@ public final class StoreProjection<O, E>
   public static void requireValid(ProjectionId id) {
     if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
-          "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
+          "The name and the key of "
+              + id
+              + " may each have at most "
+              + MAX_NAME_LENGTH
+              + " characters.");
     }
     // Reject the name here, because ProjectionBehavior would fail only after it has started the
     // projection, which would then never be stopped.

@@ -43,8 +43,8 @@ public final class RebuildRules {
       return Optional.of(AN_INSTANCE);
     } else if (hasOtherKindOfSource(served)) {
       return Optional.of(
-          "an operator to finish it, because it is unknown whether it reads all that the old rows"
-              + " have");
+          "an operator to finish it, because it is unknown whether it reads all events from which"
+              + " the old rows were built");
     } else if (!unreadParts(served).isEmpty()) {
       return Optional.of(AN_INSTANCE);
     }

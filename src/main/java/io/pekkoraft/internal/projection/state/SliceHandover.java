@@ -134,8 +134,8 @@ public final class SliceHandover {
               + next.key()
               + " of projection "
               + state.name()
-              + " is not set, because other instances own slices that it reads. Set their offsets,"
-              + " or wait until it has taken the slices over.");
+              + " is not set, because other instances own slices that it reads. Set the offsets of"
+              + " those instances, or wait until this instance has taken the slices over.");
     }
     var to = SourcePositions.numberOf(next).orElse(0);
     var isForward = to > 0 && to >= SourcePositions.numberOf(state.offsetOf(next.key())).orElse(0);
@@ -276,8 +276,8 @@ public final class SliceHandover {
                 refusal(
                     "the offset of instance "
                         + instance.key()
-                        + " is no Sequence of this store. Set one with `pekko-raft ctl"
-                        + " set-offset`"));
+                        + " is not a Sequence offset of this event store. Set such an offset with"
+                        + " `pekko-raft ctl set-offset`"));
   }
 
   /**

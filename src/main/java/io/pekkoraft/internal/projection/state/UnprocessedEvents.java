@@ -30,7 +30,7 @@ public final class UnprocessedEvents {
     if (build.gap().isMissed()) {
       return Optional.of("has missed deleted events");
     } else if (build.skips().hasUnlisted()) {
-      return Optional.of("has skipped more events than its list holds");
+      return Optional.of("has skipped more events than its list of skipped events can hold");
     } else if (build.skips().isMoved()) {
       return Optional.of("has an offset that was set by hand, or has begun at an initial offset");
     }

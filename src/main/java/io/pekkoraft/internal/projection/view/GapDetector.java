@@ -288,7 +288,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             isPassed,
             (isSwept, hasPassed) ->
                 hasPassed
-                    ? Optional.of("it adds a source that has events before its offset")
+                    ? Optional.of(
+                        "a source that was added to the instance has events before its offset")
                     : Optional.of("events of its source were deleted").filter(it -> isSwept));
   }
 
@@ -311,12 +312,12 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             + key
             + " of projection "
             + stored.name()
-            + " does not begin, because "
+            + " can't start, because "
             + objection
-            + ", and the result would lack them. Run `pekko-raft ctl rebuild "
+            + ", and the projection would miss those events. Run `pekko-raft ctl rebuild "
             + stored.name()
-            + "`, with --force if events were deleted. To do without the events, wrap its source"
-            + " with RaftProjection.acceptingGap.");
+            + "`, with --force if events were deleted. To continue without those events, wrap the"
+            + " instance's source with RaftProjection.acceptingGap.");
   }
 
   /** Returns true if any of the given events has been swept. */

@@ -67,8 +67,8 @@ final class IndexFailures {
   void report(String index, Throwable failure) {
     if (mayFail(index) && reported.add(index)) {
       LOG.warn(
-          "Index {} has failed, and answers no query until a release corrects it. The projection"
-              + " continues to process events.",
+          "Index {} has failed, and can't be queried until a new release of the application"
+              + " corrects it. The projection continues to process events.",
           index,
           failure);
       listener.accept(failure);

@@ -72,10 +72,11 @@ public record OffsetMove(
       throw refusal("it reads nothing from this store. Use ProjectionManagement.updateOffset");
     } else if (state.view().isPresent() && !force) {
       throw refusal(
-          "its view would lack events or count them twice. Skip the one event, or rebuild the view."
-              + " To accept an incomplete view, force the move (--force)");
+          "its view would lack events or count them twice. To skip an event on which the instance"
+              + " fails, use `pekko-raft ctl skip`. Otherwise, rebuild the view. To accept an"
+              + " incomplete view, force the move (--force)");
     } else if (!state.pauseOf(Optional.of(key)).isPaused()) {
-      throw refusal("it may run. Pause it first");
+      throw refusal("the instance is not paused. Pause it first");
     }
   }
 
@@ -152,7 +153,7 @@ public record OffsetMove(
               + offset
               + " would skip no event of projection "
               + state.name()
-              + ", because offsets have gaps. "
+              + ", because offsets are not consecutive numbers. "
               + next.map(it -> "Its next event has offset " + it.offset() + ". ").orElse("")
               + "To skip the event on which an instance fails, use `pekko-raft ctl skip`.");
     }

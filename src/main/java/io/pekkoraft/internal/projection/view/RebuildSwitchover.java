@@ -157,9 +157,9 @@ public record RebuildSwitchover(
               if (header.rebuild().thaws() > frozen.header().rebuild().thaws()) {
                 LOG.warn(
                     "The switch of view {} to its rebuild was abandoned, because the rebuild did"
-                        + " not catch up. The old rows take events again, and the switch is"
-                        + " retried. `pekko-raft ctl projections {}` shows the rebuild's"
-                        + " instances.",
+                        + " not catch up. The projection resumes updating the old rows, and the"
+                        + " switch will be retried. `pekko-raft ctl projections {}` shows the"
+                        + " rebuild's instances.",
                     stored.name(),
                     stored.name());
               }

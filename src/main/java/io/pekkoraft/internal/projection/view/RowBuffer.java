@@ -210,6 +210,7 @@ final class RowBuffer {
             + codec.view
             + " reads more than "
             + (LoadedRows.MAX_BYTES >> 20)
-            + " MiB for one envelope. Give its query a limit, or keep a sum in a row of its own.");
+            + " MiB for one envelope. Add a limit to the handler's query. If the handler computes"
+            + " an aggregate such as a sum, maintain that value in a separate row instead.");
   }
 }

@@ -284,7 +284,7 @@ final class RowCodec<R> {
               + index
               + "; at most "
               + MAX_VALUES
-              + " are allowed. Give each a row of its own.");
+              + " are allowed. Store each value in a separate row.");
     }
     var id = idOf(index);
     List<Bytes> keys;
@@ -310,7 +310,7 @@ final class RowCodec<R> {
   private RuntimeException noValidValue(ViewIndex<R, ?> index, String key, RuntimeException cause) {
     return new RowFault.Unstorable(
         nameOf(key)
-            + ", as its serializer reads it, has no valid value for index "
+            + ", after deserialization, has no valid value for index "
             + index
             + ": "
             + cause,
@@ -360,10 +360,10 @@ final class RowCodec<R> {
                 + index
                 + " of "
                 + this
-                + " now computes another value for a stored row, so queries would miss rows. If"
-                + " you have changed its function or migrated its field, give the index a new"
-                + " name, which fills it again. Its value must not depend on the time or the"
-                + " node.");
+                + " now computes a value that differs from the one stored for a row, so queries"
+                + " would miss rows. If you have changed its function or migrated its field, give"
+                + " the index a new name, so that it is filled again. An indexed value must not"
+                + " depend on the time or the node.");
       }
     }
   }

@@ -112,7 +112,9 @@ public record StoredProjection(String name, EventClient client, Duration timeout
               var clearedIn = page.source().clearedIn();
               if (clearedIn != cursor.clearedIn().orElse(clearedIn)) {
                 throw new IllegalStateException(
-                    "View " + name + " was dropped during the query. Begin it again.");
+                    "View "
+                        + name
+                        + " was dropped during the query. Restart the query from the beginning.");
               }
               return page;
             });

@@ -37,9 +37,10 @@ final class UnfilledTables implements Extension {
   void report(String table) {
     if (reported.size() < MAX_WARNINGS && reported.add(table)) {
       LOG.warn(
-          "No projection has begun to fill {}, so it reads as empty. Unless one is about to start,"
-              + " give the reader the View that you pass to RaftProjection.exactlyOnce. `pekko-raft"
-              + " ctl projections` lists the views and their tables.",
+          "No projection has begun to fill {}, so it reads as empty. Unless its projection is about"
+              + " to start, check that the reader uses the same View that you pass to"
+              + " RaftProjection.exactlyOnce. `pekko-raft ctl projections` lists the views and"
+              + " their tables.",
           table);
     }
   }

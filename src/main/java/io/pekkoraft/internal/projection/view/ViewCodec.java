@@ -89,7 +89,7 @@ final class ViewCodec {
   <R> RowCodec<R> of(Optional<ViewTable<R>> table) {
     if (table.isEmpty() && !tables.containsKey(RowKeys.UNNAMED)) {
       throw new IllegalArgumentException(
-          "View " + view + " has only named tables. Choose one with the method table.");
+          "View " + view + " has only named tables. Select a table by calling table(...) first.");
     }
     return table.isPresent() ? of(table.get()) : (RowCodec<R>) tables.get(RowKeys.UNNAMED);
   }

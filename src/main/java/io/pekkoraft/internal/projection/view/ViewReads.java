@@ -293,7 +293,8 @@ public final class ViewReads<R> {
               + keyType.get()
               + ", but this reader declares "
               + rows.table.keyType()
-              + ". Use the declaration of the projection, or wait for the end of its rebuild.");
+              + ". Declare the same key type as the projection. If a rebuild is changing the key"
+              + " type, wait until the rebuild has finished.");
     }
     return page;
   }

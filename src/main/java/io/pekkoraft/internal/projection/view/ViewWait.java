@@ -111,7 +111,9 @@ final class ViewWait {
    */
   static ViewWait forCurrent(
       StoredProjection stored, List<String> sources, Duration timeout, LongSupplier nanoTime) {
-    var wait = new ViewWait(stored, timeout, nanoTime, "all that was acknowledged before the call");
+    var wait =
+        new ViewWait(
+            stored, timeout, nanoTime, "all writes that were acknowledged before the call");
     wait.askLeader(new WaitGoal.Current(sources, SourceBacklog.NOW), List.of());
     return wait;
   }
@@ -207,7 +209,7 @@ final class ViewWait {
       throw new NoSuchElementException(
           "There is no "
               + subject
-              + ", whose highest sequence number is "
+              + ". The highest sequence number of that persistence id is "
               + event.place().orElseThrow().highest()
               + ". Pass the whole persistence id (such as Account|alice) and not the entity id,"
               + " and wait only after the event is stored. For a durable state, use awaitCurrent.");
@@ -215,8 +217,8 @@ final class ViewWait {
       throw new IllegalStateException(
           "A reader can't wait for view "
               + stored.name()
-              + ", because its source is no query of this event store. Keep a version in its rows,"
-              + " and read until that is reached.");
+              + ", because its source is not a query of this event store. Instead, store a version"
+              + " number in each row, and poll the row until it has the expected version.");
     }
   }
 
@@ -279,12 +281,13 @@ final class ViewWait {
       throw new IllegalStateException(
           "View "
               + stored.name()
-              + " may lack the event, because that is deleted, and the store no longer knows its"
-              + " tags. Use awaitCurrent, which names the tags.");
+              + " might not include the event, because the event was deleted, and the store no"
+              + " longer knows its tags. Use awaitCurrent instead, and pass the tags that the view"
+              + " reads.");
     }
     var missed =
-        "its projection has missed deleted events, and some may be of this entity. Use"
-            + " awaitCurrent if the view may lack them";
+        "its projection has missed deleted events, and some may be of this entity. Use awaitCurrent"
+            + " if it is acceptable that the view is missing those events";
     return stored
         .client()
         .ask(new LocateEvent(event.persistenceId(), event.sequenceNr()), stored.timeout())

@@ -389,8 +389,8 @@ public final class ViewWriter {
   private IllegalStateException rowOfNewerRelease() {
     return new IllegalStateException(
         "A release with a higher version of the view has written a row that this instance needs."
-            + " The instance continues when its node has that release. If you have rolled back,"
-            + " run `pekko-raft ctl roll-back "
+            + " The instance continues when that release is deployed on its node. If you have"
+            + " rolled back, run `pekko-raft ctl roll-back "
             + run.stored().name()
             + "`.");
   }

@@ -219,11 +219,11 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     try {
       var catalog = parse(json);
       if (!catalog.segmentId().object().equals(object)) {
-        throw damaged(object + " belongs to another cluster, or has another name");
+        throw damaged(object + " belongs to another cluster, or was renamed");
       }
       return catalog;
     } catch (IllegalArgumentException e) {
-      throw damaged(object + " is no segment");
+      throw damaged(object + " is not a valid archive segment");
     }
   }
 

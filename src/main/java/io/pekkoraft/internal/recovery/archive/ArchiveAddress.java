@@ -31,15 +31,15 @@ public record ArchiveAddress(
     long found = planner.catalog().clusterId();
     if (clusterId.filter(own -> own != found).isPresent()) {
       throw archive.refused(
-          "belongs to another cluster than the node that answers, whose archive is ["
+          "belongs to another cluster than the node that this command contacted, whose archive is ["
               + location
               + "] on that node. Name the right archive with --archive.");
     }
     if (clusterId.isEmpty()) {
       throw archive.refused(
-          "may belong to another cluster, because the node that answers has not confirmed an"
-              + " archive as its own. Repeat the command when the archive's line in `pekko-raft ctl"
-              + " status` shows a restorable instant.");
+          "may belong to another cluster, because the node that this command contacted has not"
+              + " confirmed an archive as its own. Repeat the command when the archive's line in"
+              + " `pekko-raft ctl status` shows a restorable instant.");
     }
     return planner;
   }

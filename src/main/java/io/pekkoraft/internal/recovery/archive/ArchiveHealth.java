@@ -83,22 +83,23 @@ final class ArchiveHealth {
         .ifPresent(loss -> warnings.add(loss.reason()));
     if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
       warnings.add(
-          "The archive's newest times are uncertain, because a clock has jumped or the nodes"
-              + " disagree. A restore without --time, or with --offset, has these writes.");
+          "The archive's newest times are uncertain, because a clock has jumped or the nodes'"
+              + " clocks disagree. The writes of that period can still be restored without --time,"
+              + " or with --offset.");
     }
     if (ArchiveScrub.isLate(catalog, settings)) {
       warnings.add(
-          "A pass of the archive's scrub takes longer than a week, so damage is found later. Raise"
-              + " pekko-raft.event-store.copy-rate.");
+          "The archive's scrub takes longer than a week to check the whole archive, so damage is"
+              + " found later than intended. Raise pekko-raft.event-store.copy-rate.");
     }
     var delay = ArchiveExpiry.delay(catalog, settings, now);
     if (!delay.isZero()) {
       warnings.add(
           "The archive's expiry is "
               + delay.toHours()
-              + " h late, so deleted data stays longer. The retention counts only the time during"
-              + " which a node was running, and a base backup that has failed its restore drill"
-              + " does not replace an older base backup.");
+              + " h late, so deleted data stays in old backups longer than the retention. The"
+              + " retention counts only the time during which a node was running, and a base backup"
+              + " that has failed its restore drill does not replace an older base backup.");
     }
     return warnings;
   }

@@ -190,7 +190,7 @@ public final class ArchiveNode {
             ? RaftDispatchers.blocking(system)
             : new ArchiveThreads(system.name() + "-pekko-raft.archive");
     this.segments = runner("segments", 1);
-    this.bases = runner("bases", MAX_BASE_BACKOFF);
+    this.bases = runner("base backups", MAX_BASE_BACKOFF);
     this.snapshots = runner("snapshots", MAX_MACHINE_BACKOFF);
 
     this.cluster = new RunningCluster(system, data, client, new Requests());
@@ -389,7 +389,10 @@ public final class ArchiveNode {
   public CompletableFuture<Void> noteErasure() {
     if (archiver.isRefused()) {
       return CompletableFuture.failedFuture(
-          archive.refused("is refused. See `pekko-raft ctl status`, and then repeat the erasure."));
+          archive.refused(
+              "has no record of this erasure, because the cluster refuses to write to that"
+                  + " location. Correct the problem that `pekko-raft ctl status` shows, and then"
+                  + " repeat the erasure."));
     }
     return CompletableFuture.runAsync(() -> OperatorNotes.addErasure(archive), threads);
   }
@@ -452,8 +455,8 @@ public final class ArchiveNode {
             + " directory. {}",
         problem()
             .orElse(
-                "The next start uploads them. To give a stop more time, raise"
-                    + " pekko.coordinated-shutdown.phases."
+                "The remaining writes are uploaded after the next start. To allow more time for the"
+                    + " upload during a shutdown, raise pekko.coordinated-shutdown.phases."
                     + phase
                     + ".timeout."));
   }
@@ -509,7 +512,8 @@ public final class ArchiveNode {
   public CompletionStage<ArchiveStatus> claim() {
     if (!archiver.isRefused()) {
       return CompletableFuture.failedStage(
-          archive.refused("needs no override. " + problem().orElse("Nothing was changed.")));
+          archive.refused(
+              "does not need to be claimed. " + problem().orElse("Nothing was changed.")));
     }
     return overrideUntil(clock.nanoTime() + CLAIM_TIMEOUT.toNanos());
   }

@@ -38,8 +38,12 @@ public record ArchiveSettings(
         !location.matches("on|true|false|yes|no"),
         "location must be a directory, s3://BUCKET/PREFIX, or off");
     require(interval.toMillis() >= 100, "interval must be at least 100 ms");
-    require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
-    require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
+    require(
+        baseInterval.compareTo(interval) >= 0,
+        "base-interval must not be shorter than pekko-raft.archive.interval");
+    require(
+        retention.compareTo(interval) >= 0,
+        "retention must not be shorter than pekko-raft.archive.interval");
 
     require(machineInterval.toMillis() >= 100, "machine-interval must be at least 100 ms");
   }

@@ -260,7 +260,9 @@ public final class ArchiveTail implements RestoreSource {
     var plan = toNewest();
     if (plan.end().segment() < stop.segment()
         || !catalog().objectOf(stop.segment()).equals(stop.object())) {
-      throw archive.damaged("no base backup leads to its final segment, " + stop.object());
+      throw archive.damaged(
+          "no base backup is followed by an unbroken sequence of segments up to the final segment, "
+              + stop.object());
     }
     var machines = new SavedMachines();
     if (stop.machines().isPresent() && !machines.offerIfIntact(open(stop.machines().get()))) {

@@ -286,7 +286,7 @@ public record ArchivedStops(Archive archive) {
   void declare(FinalSegment end) {
     var object = FOLDER + end.stop() + FINAL;
     if (!archive.store().create(object, RecordJson.write(end))) {
-      throw archive.damaged(object + " has other content");
+      throw archive.damaged(object + " already exists with different content");
     }
   }
 

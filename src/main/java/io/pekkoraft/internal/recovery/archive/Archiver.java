@@ -556,7 +556,8 @@ final class Archiver implements BackgroundJob {
     var linked = stored.segment().after(skipsWrites ? written.positions() : before.positions());
     if (!stored.catalog().equals(written)
         || !linked.map(ArchiveSegment::positions).equals(Optional.of(written.positions()))) {
-      throw archive.damaged(object + " is read back with other content");
+      throw archive.damaged(
+          object + " did not have the expected content when it was read back after its upload");
     }
   }
 

@@ -213,7 +213,8 @@ public final class DurableWriteGate {
     if (!isEnabled && state() != State.OPEN) {
       LOG.warn(
           "This node was closed for writes, and opens because pekko-raft.archive.final-segment is"
-              + " off. A standby that is promoted from its archive lacks the writes from now on.");
+              + " off. A standby that is promoted from its archive will be missing the writes that"
+              + " the cluster accepts from now on.");
       on(Event.OVERRIDDEN, saved.withOverridden(saved.stop().or(saved::overridden)));
     }
     updateGate();
@@ -353,7 +354,9 @@ public final class DurableWriteGate {
   }
 
   private static BackupException otherLocation(ArchivedStops archived) {
-    return archived.archive().refused("is not the one that this node had when it was closed.");
+    return archived
+        .archive()
+        .refused("is not the archive that this node used when the cluster was closed for writes.");
   }
 
   /**

@@ -99,9 +99,10 @@ final class LastSeenSegment {
           saved -> write(file, saved));
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "This node can't read its record of the archive: "
+          "This node can't read its record of the last archive segment that it has seen: "
               + e.getMessage()
-              + ". If this is the original cluster, and the location is sound, delete ["
+              + ". If this is the original cluster rather than a copy of its disks, and the archive"
+              + " location is mounted and intact, delete ["
               + file
               + "].",
           e);

@@ -55,11 +55,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class OrderlyStop {
   public static final String FORCED_OPEN_WARNING =
-      "This gives up any promotion of a standby, but can't stop the promoted cluster. If that"
-          + " cluster runs or is started, it keeps accepting writes, so two clusters accept writes."
-          + " Stop its nodes, and empty their directories. A later failover needs a new standby."
-          + " This cluster's fencing tokens are lower than those of the promoted one, so reset the"
-          + " highest token in any resource that the promoted cluster has used.";
+      "Opening by force abandons any promotion of a standby, but can't stop the promoted cluster."
+          + " If that cluster runs or is started, it keeps accepting writes, so two clusters accept"
+          + " writes. Stop the promoted cluster's nodes, and empty their directories. A later"
+          + " failover needs a new standby. This cluster's fencing tokens are lower than those of"
+          + " the promoted one, so reset the highest token in any resource that the promoted"
+          + " cluster has used.";
 
   private static final Logger LOG = LoggerFactory.getLogger(OrderlyStop.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");

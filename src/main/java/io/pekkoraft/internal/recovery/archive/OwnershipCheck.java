@@ -64,8 +64,8 @@ final class OwnershipCheck {
       "has writes that this cluster has not made: a copy of its disks has run." + ADVICE;
 
   private static final String IDLE_CLONE_HAS_RUN =
-      "has gone on without this cluster's writes: a copy of its disks has run, or a clock was"
-          + " wrong."
+      "is missing writes of this cluster from a period that it records as complete: a copy of its"
+          + " disks has run, or a clock was wrong."
           + ADVICE;
 
   private final Archive archive;
@@ -314,7 +314,9 @@ final class OwnershipCheck {
     return isKnown(found.segmentId(), reports)
         ? Optional.empty()
         : Optional.of(
-            "ends with writes that this cluster can no longer compare with its own." + ADVICE);
+            "may have been written by a copy of this cluster: this cluster can no longer compare"
+                + " the newest archived writes with its own writes."
+                + ADVICE);
   }
 
   /**
@@ -345,11 +347,13 @@ final class OwnershipCheck {
         .filter(seen -> found.map(it -> it.precedes(seen)).orElse(true))
         .map(
             seen ->
-                (found.isEmpty() ? "has vanished or is empty" : "has gone back")
+                (found.isEmpty()
+                        ? "has vanished or is empty"
+                        : "has been rolled back to an earlier state")
                     + ": it lacks "
                     + seen.object()
-                    + ". Check its mount or bucket; the nodes keep the new writes meanwhile. If it"
-                    + " is lost for good, run `pekko-raft ctl claim-archive`.");
+                    + ". Check its mount or bucket; the nodes keep the new writes meanwhile. If the"
+                    + " archived data is permanently lost, run `pekko-raft ctl claim-archive`.");
   }
 
   /**
@@ -368,7 +372,10 @@ final class OwnershipCheck {
             .count();
     return moved == 0 || moved < stayed
         ? Optional.empty()
-        : Optional.of("was written from these disks under other node names or paths." + ADVICE);
+        : Optional.of(
+            "was written from these disks under other node names or paths, so this cluster may be a"
+                + " copy of the original."
+                + ADVICE);
   }
 
   /**
@@ -400,7 +407,10 @@ final class OwnershipCheck {
     } else if (advances > 1) {
       // Refuse only from the second new segment on. An archiver of this cluster that has just been
       // replaced may still finish one upload.
-      throw archive.refused("is being written by another cluster with the same disks." + ADVICE);
+      throw archive.refused(
+          "is being written by another cluster, which runs on a copy of this cluster's disks or on"
+              + " their originals."
+              + ADVICE);
     }
     return isUrgent && advances == 0;
   }

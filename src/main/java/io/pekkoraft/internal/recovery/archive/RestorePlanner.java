@@ -193,7 +193,9 @@ public final class RestorePlanner {
             .orElseThrow(
                 () ->
                     withLastGood(
-                        archive.damaged("no complete base backup leads to its newest writes"),
+                        archive.damaged(
+                            "there is no complete base backup from which its newest writes can be"
+                                + " restored"),
                         end.segment()));
     // The restore includes all writes, and reports the time of `end`. That time is the end of the
     // last trusted range. If the cluster's clocks have jumped since, the newest writes may be later
@@ -353,7 +355,7 @@ public final class RestorePlanner {
             + ". "
             + (nearest.isEmpty() ? "" : "The nearest restorable instants are " + nearest + ". ")
             + "`pekko-raft ctl --json events` shows the offset of an event, and `backup restore"
-            + " --offset` restores each of "
+            + " --offset` can restore any of the offsets "
             + offsets()
             + ". Nothing was changed.");
   }
@@ -421,8 +423,9 @@ public final class RestorePlanner {
     }
     if (hasExpired(generation)) {
       return archive.refused(
-          "no longer has that time, which has passed the retention meanwhile. Choose a later one."
-              + " Nothing was changed.");
+          "can no longer restore the requested time, because that time has passed the retention"
+              + " period while this command was running. Choose a later time. Nothing was"
+              + " changed.");
     }
     onDamage.accept(damage);
     return withLastGood(error, lastGood);

@@ -87,7 +87,7 @@ final class RetrySchedule {
               : "are delayed",
           ExceptionCauses.reasonOf(error.get()));
     } else if (error.isEmpty() && failure.isPresent()) {
-      LOG.info("The archive's {} continue.", subject);
+      LOG.info("The archive's {} are being written again.", subject);
     }
     failure = error;
     intervals = error.isEmpty() ? 1 : Math.min(2 * intervals, maxIntervals);

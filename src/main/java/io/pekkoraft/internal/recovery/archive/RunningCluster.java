@@ -383,8 +383,8 @@ final class RunningCluster implements ArchivedCluster {
       throw new IllegalStateException(
           "Group "
               + Placement.groupName(group)
-              + " is being recovered, or none of its replicas answers. Each node needs"
-              + " pekko-raft.archive.location.");
+              + " is being recovered, or none of its replicas answers. A replica answers only if"
+              + " pekko-raft.archive.location is set on its node.");
     }
     return new Survey(
         newestOf(positions),

@@ -167,7 +167,7 @@ final class StopAttempt implements BackgroundJob {
    */
   private State onClosed(List<Report> closed) {
     if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {
-      return giveUp("A node has been replaced.");
+      return giveUp("A node was replaced while the cluster was being closed.");
     }
     return nodes.whyNoMajority(closed).map(this::giveUp).orElse(State.DRAINING);
   }
@@ -185,7 +185,8 @@ final class StopAttempt implements BackgroundJob {
     var end = new FinalSegment(number, last.segment(), last.object(), last.machines());
     stops.declare(end);
     if (!stops.finalSegment().equals(Optional.of(end))) {
-      return giveUp("The cluster was opened, or closed anew, at the same time.");
+      return giveUp(
+          "The cluster was opened, or closed again, by another request during this attempt.");
     }
     LOG.info("The cluster is closed for writes, and the archive has its final segment.");
     return State.ENDING;

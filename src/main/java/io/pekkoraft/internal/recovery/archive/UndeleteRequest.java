@@ -55,8 +55,9 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
                 throw new SequenceConflict(
                     "An event of "
                         + id
-                        + " was replaced after that time, and its old payload would return. Choose"
-                        + " a time after the replacement, or accept that with --force.");
+                        + " was replaced after the requested time, so undeleting the entity would"
+                        + " bring back the event's old payload. Choose a time after the"
+                        + " replacement, or accept the old payload with --force.");
               }
               var request =
                   new Undelete(
@@ -106,11 +107,12 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
                         + content.persistenceId()
                         + " up to "
                         + history.deletedTo()
-                        + " were already deleted at that time. Only the later ones would reach"
-                        + " these projections: "
+                        + " were already deleted at the requested time. Only the later events would"
+                        + " reach these projections: "
                         + String.join(", ", names)
-                        + ". They would not report that as a gap. Accept that with --force, and"
-                        + " then check what they have of the entity.");
+                        + ". These projections would not report the missing events as a gap. To"
+                        + " undelete the entity anyway, add --force, and then check the"
+                        + " projections' results for this entity.");
               }
             });
   }

@@ -144,7 +144,9 @@ final class BackupStream extends InputStream {
       if (++restarts > MAX_RESTARTS) {
         throw e;
       }
-      LOG.warn("The backup begins again: {}", ExceptionCauses.reasonOf(e));
+      LOG.warn(
+          "The backup restarts from the beginning, because a file could not be read: {}",
+          ExceptionCauses.reasonOf(e));
       return restart();
     }
     if (content == null) {

@@ -169,7 +169,9 @@ public final class ConsistentCut {
     for (var group = 0; group < handles.size(); group++) {
       if (latest.get(group).lastBatch() != handles.get(group)) {
         throw new IllegalStateException(
-            "Group " + Placement.groupName(group) + " has changed while it should pause.");
+            "Group "
+                + Placement.groupName(group)
+                + " has applied a write while it should have been paused for the backup.");
       }
     }
     return latest;

@@ -162,7 +162,8 @@ final class EventGroupFiles implements AutoCloseable {
     private Bytes take(List<Mutations> page) {
       var batches = page.stream().limit(Math.max(0, end.batch() - position.batch())).toList();
       if (batches.isEmpty()) {
-        throw new IllegalStateException("its checkpoint does not lead to batch " + end.batch());
+        throw new IllegalStateException(
+            "the writes after the group's checkpoint are not available up to batch " + end.batch());
       }
       position = position.after(batches);
       return BackupManifest.encodeBatches(batches);

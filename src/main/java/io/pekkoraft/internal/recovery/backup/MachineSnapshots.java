@@ -274,7 +274,7 @@ public final class MachineSnapshots {
         .orElse(
             "The machine group "
                 + group
-                + " gives no snapshot: "
+                + " did not provide a snapshot: "
                 + ExceptionCauses.reasonOf(failure));
   }
 

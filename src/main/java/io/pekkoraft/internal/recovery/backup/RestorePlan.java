@@ -45,7 +45,9 @@ public final class RestorePlan {
       return new NewCluster.Shape(0, 0, false, peers);
     }
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
-    require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
+    require(
+        isCluster || nodes == 1,
+        "A restore for a single JVM (--no-cluster) takes only one data directory.");
 
     var maxReplicas = Math.min(nodes, PlacementRules.MAX_REPLICAS);
     var usual = manifest.cluster() ? manifest.replicas() : REPLICAS_OF_FIRST_CLUSTER;
@@ -57,14 +59,15 @@ public final class RestorePlan {
     if (groups == 0 && manifest.eventGroups() == 0) {
       require(
           isCluster,
-          "The backup is of a cluster without the journal, which runs only on Pekko Cluster."
-              + " Restore it with --cluster, or add the journal with --groups 1.");
+          "The backup is of a cluster without the journal, and such a backup can't be restored for"
+              + " a single JVM. Restore it with --cluster, or add the journal with --groups 1.");
       return new NewCluster.Shape(0, replicas, true, peers);
     }
     require(
         groups != 0,
         "The backup has the journal, and a cluster without event groups would lose its data."
-            + " Restore it with at least one group, and include \"pekko-raft\" on the nodes.");
+            + " Restore it with at least one group, and include \"pekko-raft\" in the nodes'"
+            + " application.conf.");
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
@@ -99,7 +102,9 @@ public final class RestorePlan {
             + ". Name one peer for each directory (--peers).");
     require(
         Set.copyOf(peers).size() == peers.size() && peers.size() <= Configuration.MAX_PEERS,
-        "The peers must differ, and be at most " + Configuration.MAX_PEERS + ".");
+        "The peer ids must be distinct, and their number must be at most "
+            + Configuration.MAX_PEERS
+            + ".");
     return peers;
   }
 

@@ -106,8 +106,8 @@ public record SavedSnapshots(
             + ", which is before the time of the backup, "
             + saved
             + ". Restored groups take their terms and indexes from this clock, so fencing tokens"
-            + " could repeat. Correct the clock. If the time of the backup is wrong, wait for it,"
-            + " or set the clock ahead for the restore.");
+            + " could repeat. Correct the clock. If the time of the backup is wrong, wait until"
+            + " that time has passed, or set the clock ahead for the restore.");
   }
 
   /**

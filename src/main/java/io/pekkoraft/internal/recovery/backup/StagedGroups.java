@@ -206,7 +206,8 @@ public final class StagedGroups implements AutoCloseable {
         throw new StorageEngine.Damaged(
             "The files of "
                 + Placement.groupName(group)
-                + " do not lead to the last batch that the backup names.");
+                + " do not match the backup's manifest: restoring them does not reach the last"
+                + " batch of writes that the manifest records.");
       }
       store.flush();
     }

@@ -173,7 +173,7 @@ public final class LocalRestore implements BackgroundJob {
     }
     if (earlier.isPresent() && !isPublishing) {
       var now = Stopwatch.wallTime(environment.clock());
-      var advice = "Empty all its directories, and repeat the command.";
+      var advice = "Empty all data directories of this restore, and repeat the command.";
       coordination.decision().ifPresent(it -> it.requireRecent(now, paths.get(0), advice));
     }
   }
@@ -373,7 +373,7 @@ public final class LocalRestore implements BackgroundJob {
             });
     idleRounds = results.contains(Next.NOW) || results.contains(Next.END) ? 0 : idleRounds + 1;
     if (idleRounds > MAX_IDLE_ROUNDS) {
-      throw new IllegalStateException("The restore does not advance. " + lastLine);
+      throw new IllegalStateException("The restore has stalled. " + lastLine);
     }
   }
 

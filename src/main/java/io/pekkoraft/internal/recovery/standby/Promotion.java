@@ -249,7 +249,9 @@ public final class Promotion {
 
   private boolean findsDecision() {
     if (plan.end().isPresent()) {
-      throw refusal("These nodes do not --follow. Their restore ends without a promotion.");
+      throw refusal(
+          "These nodes were started without --follow, so they run an ordinary restore, which"
+              + " completes without a promotion.");
     }
     var earlier = coordination.decision();
     earlier.ifPresent(it -> decision = it);
@@ -346,7 +348,8 @@ public final class Promotion {
     if (!isForced && !offer.losses().isEmpty()) {
       throw new BackupException(
           BackupException.Reason.FAILED,
-          "The promotion has begun, but can't end. Repeat it. " + String.join(" ", offer.losses()));
+          "The promotion has begun, but could not be completed. Repeat this command. "
+              + String.join(" ", offer.losses()));
     }
   }
 
@@ -369,7 +372,8 @@ public final class Promotion {
     if (stops.standingOf(takeover) == ArchivedStops.Standing.VOID) {
       coordination.thaw();
       throw refusal(
-          "The former cluster has just been opened again. The standby goes on following.");
+          "The former cluster has just been opened again. The standby continues to follow the"
+              + " archive.");
     }
     var erasure = losses.isEmpty() ? lastErasure() : Optional.<Long>empty();
     var own = decisionFor(choice, losses, Optional.of(takeover), erasure);
@@ -409,7 +413,8 @@ public final class Promotion {
                   ? ", with --force."
                   : ", but the archive does not confirm that the former cluster has been shut out"
                       + " since.")
-              + " It lacks any later write of the former cluster. To accept that, add --force.");
+              + " The standby does not have any writes that the former cluster accepted after that"
+              + " time. To accept that, add --force.");
     }
     decision = coordination.decide(decision);
     if (!isConfirmed) {
@@ -497,7 +502,8 @@ public final class Promotion {
       if (stop.isEmpty()) {
         losses.add(
             "The archive has no final segment, so the former cluster may have acknowledged later"
-                + " writes. For a final segment, run `pekko-raft ctl close` there.");
+                + " writes. To get a final segment, run `pekko-raft ctl close` on the former"
+                + " cluster.");
       }
       return stop;
     } catch (BackupException e) {
@@ -518,8 +524,15 @@ public final class Promotion {
             (name, source) ->
                 losses.add(
                     plan.shape().peers().containsKey(name)
-                        ? "The plain group " + name + " is only as of " + source.time() + "."
-                        : "The plain group " + name + " is newer than the standby, and is lost."));
+                        ? "The plain group "
+                            + name
+                            + " has only the state of its snapshot as of "
+                            + source.time()
+                            + "."
+                        : "The plain group "
+                            + name
+                            + " is not in the base backup from which the standby was set up, so the"
+                            + " new cluster does not have that group."));
     for (var name : saved.missing()) {
       losses.add("The archive has no snapshot of the machine group " + name + ".");
     }
@@ -545,9 +558,10 @@ public final class Promotion {
     return unready.isEmpty()
         ? List.of()
         : List.of(
-            "Most nodes of the event groups "
+            "In the event groups "
                 + unready
-                + " are not following; see `pekko-raft backup standby`.");
+                + ", at least half of the replicas are on standby nodes that are not following the"
+                + " archive; see `pekko-raft backup standby`.");
   }
 
   private List<Integer> groupsWithFewer(int replicas, List<StandbyReport> reports) {
@@ -612,14 +626,16 @@ public final class Promotion {
   private BackupException noChoice() {
     return refusal(
         (offer.state().isEmpty()
-                ? String.join(" ", offer.losses()) + " And no state has a replica of each group"
-                : "Not each group has a replica")
+                ? String.join(" ", offer.losses())
+                    + " In addition, there is no restored point in time for which each event group"
+                    + " has a replica"
+                : "Not every event group has a replica")
             + " on a node that has reported in the last minute. See `pekko-raft backup standby`,"
-            + " and compare the clocks."
+            + " and compare this machine's clock with the clocks of the standby's nodes."
             + (claim.isEmpty()
                 ? ""
                 : " The former cluster is shut out already. Repeat this command, or run"
-                    + " `pekko-raft ctl open --force` there."));
+                    + " `pekko-raft ctl open --force` on the former cluster."));
   }
 
   /**

@@ -76,8 +76,8 @@ public final class Standby implements BackgroundJob {
   private static final String KEPT_DAMAGE =
       "This node's copy is damaged, and can't be promoted. Its files are kept, because the archive"
           + " can't replace them. If they are the last copy, save them. Deleted and erased data"
-          + " stays in these files, even beyond --erase-within. To remove it, repair the archive,"
-          + " or stop this node and delete its directory. ";
+          + " stays in these files, even beyond --erase-within. To remove that data, repair the"
+          + " archive, or stop this node and delete its directory. ";
 
   private final Archive archive;
   private final RestoreSource tail;
@@ -447,7 +447,9 @@ public final class Standby implements BackgroundJob {
   }
 
   private String onDamage(String reason) {
-    damage = Optional.of("This node's copy is damaged, and is loaded again. " + reason);
+    damage =
+        Optional.of(
+            "This node's copy is damaged, and is being loaded again from the archive. " + reason);
     return damage.get();
   }
 
@@ -617,7 +619,8 @@ public final class Standby implements BackgroundJob {
     return end(
         "The new cluster was created without ["
             + directory
-            + "], so it has no data. Start its node, which joins that cluster as a new one.");
+            + "], so this directory has no data. Start a node on this directory. It joins the new"
+            + " cluster as a new node.");
   }
 
   // The phase FOLLOWING.
@@ -813,9 +816,9 @@ public final class Standby implements BackgroundJob {
     if (isLossless && !coordination.isConfirmationWaived()) {
       throw new BackupException(
           BackupException.Reason.REFUSED,
-          "This node does not finish, because the archive does not confirm that the former cluster"
-              + " is still shut out. Repair the access to the archive. If the archive is lost, run"
-              + " `pekko-raft backup promote --force`.");
+          "This node can't complete the promotion, because the archive does not confirm that the"
+              + " former cluster is still shut out. Repair the access to the archive. If the"
+              + " archive is lost, run `pekko-raft backup promote --force`.");
     }
   }
 
@@ -837,7 +840,9 @@ public final class Standby implements BackgroundJob {
       hasAnnouncedErasure = true;
       environment
           .out()
-          .accept("This node rewrites its files before it finishes, because data was erased.");
+          .accept(
+              "This node rewrites its files before it completes the promotion, to remove any data"
+                  + " that was erased on the former cluster.");
     }
     return isDone;
   }
@@ -856,8 +861,9 @@ public final class Standby implements BackgroundJob {
           .accept(
               "To keep the failover short, "
                   + (1 + (unverified >> 20))
-                  + " MiB of this node's files were not verified once more. The node's scrub"
-                  + " begins to verify them within 5 minutes of its start.");
+                  + " MiB of this node's files were left out of the final checksum verification."
+                  + " The node's scrub begins to verify them within 5 minutes of the node's"
+                  + " start.");
     }
   }
 

@@ -203,10 +203,11 @@ public record StandbyCoordination(ObjectStore store) {
       }
       if (!losses.isEmpty()) {
         warnings.add(
-            "The new cluster's fencing tokens and offsets begin at "
+            "The new cluster's first fencing tokens and offsets are derived from the time "
                 + cluster.time()
                 + ", by this machine's clock. If the former cluster's clocks showed a later time"
-                + " when it accepted its last write, the lost writes may have had higher ones.");
+                + " when it accepted its last write, the lost writes may have had higher tokens and"
+                + " offsets.");
         warnings.add(REPEAT_ERASURES);
       }
       return warnings;
@@ -244,8 +245,9 @@ public record StandbyCoordination(ObjectStore store) {
             + store
             + "] "
             + how
-            + ". To restore beside it, give all nodes another --coordination. To replace it, stop"
-            + " its nodes, and delete the folder "
+            + ". To keep that standby and run this restore as well, give all nodes of this restore"
+            + " another --coordination. To replace that standby, stop its nodes, and delete the"
+            + " folder "
             + FOLDER
             + " there.");
   }

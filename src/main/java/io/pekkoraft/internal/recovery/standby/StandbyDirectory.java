@@ -86,13 +86,13 @@ final class StandbyDirectory implements AutoCloseable {
       "has data, because a restore into it is complete. Start its node, or choose a new or empty"
           + " directory.";
   private static final String OTHER_RESTORE =
-      "has another unfinished restore, or a standby. Repeat that command with the same"
-          + " directories. Or, if no node has run on any of them, empty them all, also the finished"
-          + " ones.";
+      "belongs to another unfinished restore or to a standby. Repeat the command that started it,"
+          + " with the same directories. Or, if no node has run on any of those directories, empty"
+          + " them all, including any in which the restore has finished.";
   private static final String NOT_RESUMABLE =
-      "has an unfinished restore that this release can't resume. Version 0.3.0 has begun it, or"
-          + " its deletion was interrupted. Empty all directories of that restore, and repeat"
-          + " this command.";
+      "has an unfinished restore that this release can't resume. Either version 0.3.0 started that"
+          + " restore, or the deletion of its files was interrupted. Empty all directories of that"
+          + " restore, and repeat this command.";
 
   private final Path path;
   private final Path staged;

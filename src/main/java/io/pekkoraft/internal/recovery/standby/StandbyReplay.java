@@ -183,8 +183,10 @@ final class StandbyReplay implements AutoCloseable {
       route.ifPresent(it -> progress.accept(it.afterSegment(archivedBytes)));
     } else {
       discardIfOverdue(data);
-      var problem = "does not continue the data of " + data.cut().time();
-      beginAgain(goal, 0, () -> noBase(problem + ", and has no usable base backup after that"));
+      var problem =
+          "does not contain the writes that follow the data restored up to " + data.cut().time();
+      beginAgain(
+          goal, 0, () -> noBase(problem + ", and has no usable base backup after that time"));
     }
   }
 
@@ -193,8 +195,9 @@ final class StandbyReplay implements AutoCloseable {
         BackupException.Reason.DAMAGED,
         "The archive "
             + problem
-            + ". A running cluster takes a new one after a gap; see `pekko-raft ctl status`, and"
-            + " `pekko-raft ctl request-base`.");
+            + ". A running cluster takes a new base backup after a gap in its archive. Check the"
+            + " archive with `pekko-raft ctl status`, or request a base backup with `pekko-raft ctl"
+            + " request-base`.");
   }
 
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {

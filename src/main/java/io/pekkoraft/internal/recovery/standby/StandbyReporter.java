@@ -82,7 +82,7 @@ final class StandbyReporter {
           Optional.of(
               "Loading the event groups "
                   + report.groups()
-                  + age.map(", beside the former ones: "::concat).orElse("."));
+                  + age.map(", in addition to the previously restored data: "::concat).orElse("."));
       case FOLLOWING ->
           age.map(it -> (follows ? "Following: " : "Waiting for the other nodes: ") + it);
       case STALLED ->

@@ -102,8 +102,9 @@ public record StandbyStatus(
     var problems = new ArrayList<String>();
     if (isFrozen && !isPromoted) {
       problems.add(
-          "A promotion has begun, but not ended. Repeat it, or give it up: delete the object"
-              + " standby/frozen, and run `pekko-raft ctl open --force` on the former cluster.");
+          "A promotion has started, but not completed. Repeat `pekko-raft backup promote`, or"
+              + " abandon the promotion: delete the object standby/frozen from the archive, and run"
+              + " `pekko-raft ctl open --force` on the former cluster.");
     }
     if (nodes.size() < expectedNodes) {
       problems.add("Only " + nodes.size() + " of " + expectedNodes + " nodes have reported.");

@@ -136,7 +136,7 @@ public final class PluginSections {
     }
     throw new IllegalArgumentException(
         path
-            + " is a copy of a plugin's section, but does not say whose data it uses. Set "
+            + " is a copy of a plugin's section, but does not specify which namespace it uses. Set "
             + path
             + (isQuery
                 ? ".write-plugin to the id of its journal."
@@ -152,7 +152,7 @@ public final class PluginSections {
           query
               + ".write-plugin = \""
               + journal
-              + "\" is no replicated journal in the actor system's configuration. Correct it, or"
+              + "\" is not a replicated journal in the actor system's configuration. Correct it, or"
               + " set a namespace instead.");
     }
     return namespaceOf(journal, config.getConfig(journal));

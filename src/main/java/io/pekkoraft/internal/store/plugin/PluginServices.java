@@ -107,15 +107,16 @@ public final class PluginServices implements Extension {
     if (connected == null && TestPlugins.areUsedBy(system)) {
       throw new IllegalStateException(
           "This actor system opens no event store, because it uses Pekko's plugins for tests."
-              + " Replace the other plugins and the read journal too, or replace none and include"
+              + " Either use Pekko's test plugins for all persistence plugins and the read journal,"
+              + " or use the replicated plugins for all of them and include"
               + " classpath(\"pekko-raft-test\").");
     }
 
     if (connected == null) {
       throw new IllegalStateException(
           "The event store has not started with this actor system. Include pekko-raft-persistence"
-              + " in its configuration, and set no library-extensions there:"
-              + " list your own in pekko.extensions or pekko.actor.typed.extensions.");
+              + " in its configuration, and do not override library-extensions there: list your own"
+              + " extensions in pekko.extensions or pekko.actor.typed.extensions.");
     }
     return connected;
   }

@@ -44,7 +44,11 @@ public final class ReliableDeliveryCheck {
       var attempts = queue + ".retry-attempts";
       var timeout = queue + ".request-timeout";
       if (config.getInt(attempts) > 1) {
-        throw refusal(config, attempts, "Set it to 1, and restart a producer that stops.");
+        throw refusal(
+            config,
+            attempts,
+            "Set it to 1. A producer then stops when a write times out, so your application must"
+                + " restart it.");
       } else if (config.getDuration(timeout).compareTo(writeTimeout) >= 0) {
         var limit = SettingsReader.text(writeTimeout);
         throw refusal(

@@ -222,7 +222,9 @@ public final class NodeReaders {
   }
 
   static void warnOfOutage(Throwable failure) {
-    LOG.warn("Live queries keep waiting. {}", failure.getMessage());
+    LOG.warn(
+        "Live queries can't get new writes from an event group, and keep retrying. {}",
+        failure.getMessage());
   }
 
   /**

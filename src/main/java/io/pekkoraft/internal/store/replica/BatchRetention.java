@@ -56,9 +56,10 @@ final class BatchRetention {
   boolean giveUpIfTooLarge(RetainedBatches backlog, long lastBatch) {
     if (checkpoints.retainedAfter().isPresent() && backlog.bytes() > limits.checkpointBytes()) {
       LOG.warn(
-          "The batches that {} keeps for copies and backups have taken half of the spare disk"
-              + " space, so it drops them, and the copies and backups may have to restart. Check"
-              + " that their receivers run and keep up with the writes, or enlarge the disk.",
+          "The writes that replica {} retains for backups and for copies to other nodes take up"
+              + " half of the spare disk space. The replica discards these retained writes, so the"
+              + " running backups and copies may have to restart. Check that the backups and copies"
+              + " keep up with the write rate, or enlarge the disk.",
           replica);
       checkpoints.stopRetaining();
       return true;

@@ -155,8 +155,9 @@ final class HeldCheckpoints {
             + peer
             + " no longer has the checkpoint "
             + id
-            + ": its node has restarted, its lease has ended, an erasure was due, its disk is full,"
-            + " or its files are damaged.");
+            + " (the files held for a backup or a copy): the replica's node has restarted, the"
+            + " checkpoint's lease has expired, an erasure of deleted data was due, the disk is"
+            + " full, or the files are damaged.");
   }
 
   /**

@@ -85,7 +85,10 @@ public final class HeldHandles<V> {
     var held = handles.computeIfPresent(id, (key, old) -> leased(old.handle()));
     if (held == null) {
       throw new IllegalStateException(
-          "it has restarted, or its reader has stood still for " + lease.toSeconds() + " s");
+          "The node no longer holds the read handle: the node has restarted, or the handle was not"
+              + " used for "
+              + lease.toSeconds()
+              + " s");
     }
     return held.handle();
   }

@@ -66,9 +66,10 @@ public final class Quarantine {
      * from another node.
      */
     public String problem() {
-      return "Its event store is being refilled: "
+      return "A replica in its event store is being copied again from another node, because the"
+          + " replica's files are damaged: "
           + reason
-          + ". If this lasts, start any node that is down, keep ["
+          + ". If this problem persists, start any node that is down, keep the damaged files in ["
           + name
           + "], and see "
           + GUIDE
@@ -96,7 +97,7 @@ public final class Quarantine {
       throw new StorageEngine.Failure(
           damage.getMessage()
               + " No other node has a replica, so keep this directory. Restore a backup into a new"
-              + " one, or see "
+              + " directory, or see "
               + GUIDE
               + ".",
           null);
@@ -110,8 +111,8 @@ public final class Quarantine {
   void add(ReplicaDirectory directory, long databaseNumber, StorageEngine.Damaged damage) {
     var quarantined = directory.quarantine(databaseNumber);
     LOG.error(
-        "{} This node gets a new copy from another replica, and keeps the files in [{}]. Check its"
-            + " disk and memory.",
+        "{} This node gets a new copy from another replica, and keeps the damaged files in [{}]."
+            + " Check this node's disk and memory.",
         damage.getMessage(),
         quarantined);
   }
@@ -135,7 +136,7 @@ public final class Quarantine {
           .readChecked(database.resolve(StorageEngine.DAMAGE_MARK))
           .map(reason -> new String(reason, UTF_8));
     } catch (StorageEngine.Damaged e) {
-      return Optional.of("it has the file " + StorageEngine.DAMAGE_MARK);
+      return Optional.of("the database contains the marker file " + StorageEngine.DAMAGE_MARK);
     }
   }
 
@@ -145,7 +146,14 @@ public final class Quarantine {
    */
   Optional<String> problemOf(Path database) {
     return damageOf(database)
-        .map(reason -> "Its event store has stopped: " + reason + ". See " + GUIDE + ".");
+        .map(
+            reason ->
+                "A replica in its event store has stopped, because the replica's files are damaged:"
+                    + " "
+                    + reason
+                    + ". See "
+                    + GUIDE
+                    + ".");
   }
 
   public List<Entry> entries() {
@@ -209,7 +217,9 @@ public final class Quarantine {
     var database = store.resolveSibling(name);
     files.delete(database);
     files.sync(database.getParent());
-    LOG.info("Deleted [{}], because its group has a quorum of sound replicas.", name);
+    LOG.info(
+        "Deleted the damaged files in [{}], because their group has a quorum of healthy replicas.",
+        name);
   }
 
   /**
@@ -224,8 +234,8 @@ public final class Quarantine {
       throw new StoreException(
           String.format(
               Locale.ROOT,
-              "Replica %s/%s does not bootstrap an empty group, because %s may hold the last copy"
-                  + " of its data. See %s.",
+              "Replica %s/%s does not bootstrap an empty group, because the damaged files in %s may"
+                  + " hold the last copy of the group's data. See %s.",
               group,
               peer,
               names,

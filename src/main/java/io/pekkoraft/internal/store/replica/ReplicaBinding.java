@@ -163,7 +163,7 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
       mismatch(
           "ends at batch "
               + stored.lastBatch()
-              + ", but the log continues with batch "
+              + ", but the Raft log continues with batch "
               + applied.lastBatch());
     }
     compareDigests(applied, stored);
@@ -184,7 +184,7 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     if (!matchesLog) {
       divergence =
           Optional.of(
-              "results from other batches than those of the log, up to batch "
+              "results from other batches than those of the Raft log, up to batch "
                   + stored.lastBatch());
       mismatch(divergence.get());
     }
@@ -206,7 +206,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private void checkGroup(StoredReplica stored) {
     if (stored.lastBatch() > 0 && !group.equals(GroupId.NONE) && !stored.group().equals(group)) {
       mismatch(
-          "belongs to the group with the id " + stored.group() + ", but the journal to " + group);
+          "belongs to the group with the id "
+              + stored.group()
+              + ", but the Raft log belongs to the group with the id "
+              + group);
     }
   }
 
@@ -217,7 +220,7 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
                 + replica.name()
                 + " in the event store "
                 + problem
-                + ". The journal and the event store of a node belong together: restore both from"
+                + ". The Raft logs and the event store of a node belong together: restore both from"
                 + " the same backup, or replace the node."));
   }
 
@@ -329,7 +332,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
       throw new StoreException(
           String.format(
               Locale.ROOT,
-              "Replica %s of the group with the id %s takes no copy from the group %s.",
+              "Replica %s of the group with the id %s rejects a copy that comes from another group,"
+                  + " with the id %s.",
               replica.name(),
               group,
               checkpoint.replica().group()));

@@ -175,9 +175,9 @@ public final class StoreRuntime {
     spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
     if (spareBytes < 0 && !wasFull) {
       LOG.error(
-          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. Its replicas fall"
-              + " behind, and groups without a quorum that has room refuse writes. Enlarge the"
-              + " disk.",
+          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. The replicas on this"
+              + " node fall behind, and a group rejects writes unless a majority of its replicas"
+              + " has enough disk space. Enlarge the disk.",
           directory,
           free / MIB,
           MIN_FREE_SPACE,

@@ -57,7 +57,8 @@ public record StoredReplica(
     try (var handle = engine.handle()) {
       var record = in(handle);
       if (record.isEmpty() && handle.ceiling(DATA, new byte[0]).isPresent()) {
-        throw engine.markDamaged("it has data, but no record of its replica");
+        throw engine.markDamaged(
+            "the database contains data, but no record with the replica's metadata");
       }
       return record.orElse(NONE);
     }

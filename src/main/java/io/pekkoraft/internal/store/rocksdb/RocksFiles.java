@@ -70,7 +70,7 @@ final class RocksFiles {
     try {
       return Files.exists(file) ? new ChecksummedFile(file).read() : Optional.empty();
     } catch (IOException e) {
-      return Optional.of("it has the file " + StorageEngine.DAMAGE_MARK);
+      return Optional.of("the database contains the marker file " + StorageEngine.DAMAGE_MARK);
     }
   }
 

@@ -21,7 +21,7 @@ public record StoredFile(String name, long size, int checksum) {
   public StoredFile {
     if (!NAME.matcher(name).matches() || size < 0) {
       throw new IllegalArgumentException(
-          "A database has no file [" + name + "] of " + size + " bytes.");
+          "The name or size of a database file is invalid: [" + name + "] of " + size + " bytes.");
     }
   }
 

@@ -50,8 +50,8 @@ public final class EntityCopy {
           id
               + " and the large payloads of its slice need more than "
               + (maxBytes >> 20)
-              + " MiB of heap. Give the command more with -Xmx, or restore the archive into a spare"
-              + " directory.");
+              + " MiB of heap. Run the command with a larger heap (-Xmx), or restore the archive"
+              + " into a spare directory.");
     }
   }
 

@@ -95,7 +95,8 @@ final class HistoryImport {
         new EntityHead(
             to, to, to, request.erasedAt(), request.firstOffset(), 0, request.exists(), false);
     if (!before.equals(EntityHead.NONE) && !before.equals(head)) {
-      throw new SequenceConflict(id + " has data already, so its numbers can't be imported.");
+      throw new SequenceConflict(
+          id + " already has data in the event store, so its sequence numbers can't be imported.");
     }
     return change -> {
       change.putHead(new Keys(id), head);

@@ -22,8 +22,8 @@ public final class MissingData {
     return new CommandRefused(
         CommandRefused.Reason.RECOVERY_FAILED,
         subject
-            + " was stored and not deleted, but the replica of the group's leader lacks it. Another"
-            + " replica may have it, so keep all data directories, and see \"Data is missing\" in"
-            + " docs/operations/disks.md.");
+            + " was stored and not deleted, but is missing from the replica of the group's leader."
+            + " Another replica may have it, so keep all data directories, and see \"Data is"
+            + " missing\" in docs/operations/disks.md.");
   }
 }

@@ -43,7 +43,10 @@ final class ReplacementRules {
           keys, SnapshotCriteria.between(request.sequenceNr(), Long.MAX_VALUE), handle, snapshots);
     }
     if (!snapshots.isEmpty() && head.deletedTo() >= request.firstEvent()) {
-      throw conflict(request, "events were deleted meanwhile, so its snapshots may be needed");
+      throw conflict(
+          request,
+          "events of its entity were deleted meanwhile, so the entity's snapshots may be needed for"
+              + " recovery and can't be deleted");
     }
     if (!snapshots.isEmpty()
         && request
@@ -92,6 +95,10 @@ final class ReplacementRules {
 
   private static SequenceConflict conflict(ReplaceEvent request, String reason) {
     return new SequenceConflict(
-        "Event " + request.sequenceNr() + " was not replaced: " + reason + ". Read it again.");
+        "Event "
+            + request.sequenceNr()
+            + " was not replaced: "
+            + reason
+            + ". Read the event again before you retry.");
   }
 }

@@ -166,10 +166,12 @@ record NodeChecks(
         ScrubStatus.WAL,
         damage.map(
             it ->
-                "Its WAL is damaged, so it could not start again: "
+                "The node's WAL is damaged, so the node would fail to start if it were restarted"
+                    + " now: "
                     + it
-                    + ". Its peers take snapshots to replace the segment. If this lasts for 15"
-                    + " minutes, make a backup, and replace the node while it runs."));
+                    + ". The peers on this node are taking snapshots, so that the damaged WAL"
+                    + " segment can be deleted. If the damage is still reported after 15 minutes,"
+                    + " make a backup, and replace the node without stopping it first."));
     if (damage.isPresent()) {
       SnapshotDirectories.get(system).renewAll();
     }

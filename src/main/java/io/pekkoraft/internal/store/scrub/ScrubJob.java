@@ -263,7 +263,10 @@ final class ScrubJob implements BackgroundJob {
     try {
       throttle.setRate(passes.plan(checks.bytesOfPass()));
     } catch (StoreException e) {
-      LOG.info("The scrub could not measure the store, and keeps its rate: {}", e.toString());
+      LOG.info(
+          "The scrub could not determine the size of the stored data, and keeps its current read"
+              + " rate: {}",
+          e.toString());
     }
   }
 
@@ -271,7 +274,7 @@ final class ScrubJob implements BackgroundJob {
     passes.elapse(savePeriod);
     var late = passes.adviceIfLate();
     if (status.late().isEmpty()) {
-      late.ifPresent(it -> LOG.warn("The scrub does not end within its interval. {}", it));
+      late.ifPresent(it -> LOG.warn("The scrub does not finish within its interval. {}", it));
     }
     status.setLate(late);
     try {

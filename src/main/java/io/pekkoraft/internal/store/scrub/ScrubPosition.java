@@ -103,7 +103,9 @@ final class ScrubPosition {
       keys.putAll(saved.keys());
       return saved.pass();
     } catch (IOException | StorageEngine.Failure e) {
-      LOG.warn("The scrub can't read its position, and begins a new pass. Check the disk.");
+      LOG.warn(
+          "The scrub can't read the file with its saved progress, and restarts from the beginning."
+              + " Check the disk.");
       return Pass.NONE;
     }
   }

@@ -426,10 +426,10 @@ final class CheckpointDownload {
     source.ifPresent(RemoteCheckpoint::close);
     shortage = new Shortage(now(), files.missingBytes());
     reportFailure(
-        "the disk lacks "
+        "the disk needs another "
             + lackingBytes
-            + " bytes for the copy, besides pekko-raft.event-store.min-free-space. Enlarge the"
-            + " disk",
+            + " bytes to hold the copy and still keep pekko-raft.event-store.min-free-space free."
+            + " Enlarge the disk",
         now());
     on(Event.DISK_TOO_SMALL);
     return pause(DownloadTimeout.RETRY_INTERVAL);
@@ -481,7 +481,9 @@ final class CheckpointDownload {
    */
   private Next awaitSource() {
     noteFailure(
-        "its source has not applied the batches that the leader's snapshot includes", now());
+        "the peer from which it copies the data has not yet applied all writes that the leader's"
+            + " snapshot includes",
+        now());
     if (now() - sourceDeadlineNanos() > 0) {
       abandonSource();
       on(Event.INTERRUPTED);
@@ -507,7 +509,7 @@ final class CheckpointDownload {
   }
 
   private void reportFailure(String cause, long sinceNanos) {
-    var reason = "its copy of the data stands still: " + cause;
+    var reason = "its copy of the data has stalled: " + cause;
     if (failure.isEmpty()) {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }

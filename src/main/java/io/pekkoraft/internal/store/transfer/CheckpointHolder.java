@@ -101,8 +101,9 @@ final class CheckpointHolder {
             .orElseThrow(
                 () ->
                     new IllegalStateException(
-                        "the checkpoint no longer exists, because of its lease, a restart, an"
-                            + " erasure, a full disk or damage"));
+                        "the checkpoint (the database snapshot that is being copied) no longer"
+                            + " exists, because it was not read for too long, or because of a"
+                            + " restart, an erasure, a full disk or damaged data on its node"));
     renew(handle);
     return checkpoint;
   }
@@ -153,7 +154,8 @@ final class CheckpointHolder {
       close(handle);
       throw new IllegalStateException(
           "the writes since the checkpoint were not retained. If this repeats, enlarge the disk of"
-              + " that node, or raise pekko-raft.event-store.copy-rate");
+              + " the node from which the data is copied, or raise pekko-raft.event-store.copy-rate"
+              + " on the receiving node");
     }
     // Leave out the last batch if it makes the page exceed maxBytes by more than half, because a
     // very large batch may fit into a message only on its own.

@@ -123,8 +123,9 @@ final class CheckpointLeases implements BackgroundJob {
       replica.deleteCheckpoint(checkpoint.id());
     } else if (store.isDiskFull() && replacedBytes(replica, checkpoint) > MAX_REPLACED_BYTES) {
       LOG.warn(
-          "A copy or a backup of {} has to begin again, because the disk is nearly full, and its"
-              + " checkpoint keeps files that compactions have replaced. Enlarge the disk.",
+          "A copy or a backup of {} has to restart from the beginning. Its checkpoint is being"
+              + " deleted, because the disk is nearly full and the checkpoint retains files that"
+              + " compactions have made obsolete. Enlarge the disk.",
           replica.name());
       replica.deleteCheckpoint(checkpoint.id());
     }

@@ -289,7 +289,9 @@ public final class CheckpointService {
       if (after.after(page.batches()).digest() != page.digest()) {
         close();
         throw new IllegalStateException(
-            "its batches after batch " + after.batch() + " are damaged, or have another history");
+            "the write batches that the source replica has sent after batch "
+                + after.batch()
+                + " are damaged, or belong to a different history of the group");
       }
       return page;
     }

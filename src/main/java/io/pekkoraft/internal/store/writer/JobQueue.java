@@ -120,8 +120,8 @@ final class JobQueue {
     } else {
       var message =
           QueueBudget.MAX_WAITING_READERS
-              + " readers are already waiting for views at one node, which is its limit. Wait again"
-              + " when the views have caught up.";
+              + " readers are already waiting for views at one node, which is its limit. Retry when"
+              + " the views have caught up.";
       reply(job, null, new SequenceConflict(message));
     }
   }

@@ -347,7 +347,8 @@ final class WriterActor {
                   + compared.stored()
                   + ", but the log of its group at batch "
                   + compared.latest().lastBatch()
-                  + ", as in a file copy of a running node");
+                  + ", which can happen if the data directory was copied while its node was"
+                  + " running");
     }
     return refuseRequests(WriterSession.superseded());
   }

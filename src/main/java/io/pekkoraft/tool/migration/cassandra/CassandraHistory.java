@@ -32,23 +32,29 @@ import java.util.Set;
  */
 final class CassandraHistory {
   private static final String DUPLICATES =
-      "Two writers have overlapped, so an entity has no single history."
-          + " --duplicates=replay, first or last chooses one.";
+      "Two instances of an entity have written conflicting events, so its history is ambiguous."
+          + " Choose the events to copy with --duplicates=replay, first or last.";
   private static final String DROPPED =
-      "Only the tag view has these events, usually because they were deleted. --tag-only=drop"
-          + " leaves them out. --tag-only=restore leaves out only those that no snapshot covers.";
+      "Only the tag view (the table tag_views) has these events, usually because they were deleted."
+          + " --tag-only=drop leaves them out. --tag-only=restore leaves out only those that no"
+          + " snapshot covers.";
   private static final String RESTORED =
-      "These deleted events are restored from the tag view. Their entities need their snapshots.";
+      "These deleted events are restored from the tag view. Keep the snapshots of their entities,"
+          + " because a recovery without a snapshot would replay the restored events.";
   private static final String GAP =
-      "Events that a recovery needs are missing before these. Repeat the run if they were just"
-          + " written, or repair the table. --allow-gaps copies the rest.";
+      "Each of these events follows a gap in the sequence numbers, and the entity's recovery needs"
+          + " the missing events. If the missing events were just written, run the command again."
+          + " Otherwise repair the journal table, or pass --allow-gaps to copy the history with the"
+          + " gap.";
   private static final String NOT_IN_VIEW =
-      "The tag view lacks these events, or they were just written. In the copy, their tags have"
-          + " them.";
+      "The tag view lacks these events, possibly because they were just written. In the copy,"
+          + " queries by tag return them.";
   private static final String OTHER_PAYLOAD =
-      "The tag view has another payload for these events. The copy has that of the journal.";
+      "The tag view has another payload for these events. The copy uses the payload from the"
+          + " journal table.";
   private static final String MOVED =
-      "These events have an earlier time than their predecessors. In the copy, they follow them.";
+      "These events have an earlier time than a preceding event of the same entity. In the copy,"
+          + " their offsets follow the order of the sequence numbers.";
 
   /** A row of the journal table or of the tag view. A row of the tag view has exactly one tag. */
   record Stored(TimeUuid time, EventRecord event, boolean isOfTagView) {}

@@ -159,7 +159,11 @@ public final class CassandraSource implements RowSource {
           if ("TBU".equals(row.getString("manifest"))) {
             offsets.put(name, TimeUuid.of(UUID.fromString(row.getString("offset"))));
           } else {
-            continuations.add(name + " has no offset of this journal: " + row.getString("offset"));
+            continuations.add(
+                name
+                    + " has an offset that is not a time UUID, and that is therefore not"
+                    + " translated: "
+                    + row.getString("offset"));
           }
         });
     givenOffsets.forEach((name, offset) -> offsets.put(name, TimeUuid.of(offset)));
@@ -191,9 +195,10 @@ public final class CassandraSource implements RowSource {
 
   @Override
   public String continuation(ScanContext scan) {
-    return "Time UUIDs are no offsets of the new journal. Give each projection its new one with"
-        + " RaftProjection.withInitialOffset.\nFor one that is not listed, run the command again"
-        + " with --offset, before the application starts.\n"
+    return "The replicated journal does not accept time UUIDs as offsets. Give each projection its"
+        + " new offset with RaftProjection.withInitialOffset.\n"
+        + "For a projection that is not listed below, run the command again with --offset,"
+        + " before the application starts.\n"
         + String.join("\n", continuations);
   }
 

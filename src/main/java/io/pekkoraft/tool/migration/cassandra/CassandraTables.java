@@ -153,9 +153,9 @@ public final class CassandraTables implements AutoCloseable {
       throw new IllegalStateException(
           String.format(
               Locale.ROOT,
-              "The table %s is missing; tables of its kind are %s. Check --keyspace, or pass"
-                  + " --table %s=KEYSPACE.TABLE. An empty name confirms that the application has"
-                  + " none.",
+              "The table %s is missing; tables with similar columns: %s. Check --keyspace, or pass"
+                  + " --table %s=KEYSPACE.TABLE. If the application does not use such a table,"
+                  + " leave the name after the = empty.",
               name,
               similar,
               table));

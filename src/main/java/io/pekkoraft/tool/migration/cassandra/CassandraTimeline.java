@@ -32,8 +32,9 @@ import java.util.function.Consumer;
  */
 final class CassandraTimeline {
   private static final String UNPROJECTED =
-      "These projections may not have reached events that only the tag view has, and that the copy"
-          + " leaves out. Let them catch up, or pass --drop-unprojected.";
+      "The copy leaves out events that exist only in the tag view, and these projections may not"
+          + " have processed them yet. Let the projections catch up in the old application, or pass"
+          + " --drop-unprojected.";
 
   /**
    * The facts about the events of one tag, or of all tags, that determine where a projection

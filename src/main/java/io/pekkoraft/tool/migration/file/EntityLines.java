@@ -34,8 +34,9 @@ import java.util.stream.Stream;
  */
 final class EntityLines {
   private static final String WITHOUT_SNAPSHOT =
-      "No snapshot in the file includes the deleted events of these ids, so they recover without"
-          + " them. If they had one, add it and import again.";
+      "No snapshot in the file includes the deleted events of these ids, so the entities recover"
+          + " without the effect of those events. If an entity had such a snapshot, add it to the"
+          + " file and import again.";
 
   private final ExportLine.Header header;
   private final OffsetAssignment offsets;
@@ -185,7 +186,8 @@ final class EntityLines {
     var history = historyOf(id, line.origin());
     CopyFailures.require(
         line.sequenceNr() >= history.head.erasedAt(),
-        "The number of a snapshot must not be below 0 or `erasedAt`.");
+        "The `sequenceNr` of a snapshot must not be negative, or lower than the entity's"
+            + " `erasedAt`.");
     var snapshot =
         new SnapshotRecord(
             line.sequenceNr(),
@@ -257,7 +259,7 @@ final class EntityLines {
     CopyFailures.require(
         origin.isEmpty()
             || history.line != 0 && history.exportedId.equals(origin.get().persistenceId()),
-        "Its line of type `entity` is missing, or has another id than "
+        "The entity's line of type `entity` is missing, or has an id other than "
             + id
             + ". Rename all lines of an entity alike, and keep their order.");
     return history;

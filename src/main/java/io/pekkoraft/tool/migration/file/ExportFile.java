@@ -88,7 +88,7 @@ final class ExportFile {
           require(
               end.count() == count,
               in,
-              "The count is "
+              "The `count` in the line of type `end` is "
                   + end.count()
                   + ", but "
                   + count

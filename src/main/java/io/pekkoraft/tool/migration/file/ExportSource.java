@@ -36,11 +36,13 @@ import java.util.function.Consumer;
  */
 public final class ExportSource implements RowSource {
   private static final String EDITED =
-      "Events or states were edited, beginning with those of this id. Reset each projection that"
-          + " stores its offset elsewhere, such as a JdbcProjection. --accept-edits confirms that.";
+      "Events or states were edited, beginning with those of this id. You must reset each"
+          + " projection that stores its offset outside the event store, such as a JdbcProjection."
+          + " The import requires --accept-edits as confirmation.";
   private static final String LEFT_OUT =
       "These projections are not imported, because of the edits. Each is rebuilt from the first"
-          + " event, and repeats its side effects. --accept-edits confirms that.";
+          + " event, and repeats its side effects. The import requires --accept-edits as"
+          + " confirmation.";
 
   private final Path file;
   private final boolean acceptsEdits;
@@ -134,7 +136,9 @@ public final class ExportSource implements RowSource {
         first.format() == ExportLine.FORMAT,
         "This release reads only the format " + ExportLine.FORMAT + ".");
     CopyFailures.require(
-        first.partial().isEmpty(), "The export is partial. Export without options.");
+        first.partial().isEmpty(),
+        "A partial export can't be imported. Run `ctl export` without options that limit the"
+            + " export, such as --tag or --after.");
     for (var gap : first.gaps()) {
       CopyFailures.require(
           0 <= gap.minSlice() && gap.minSlice() <= gap.maxSlice() && gap.maxSlice() < Slices.COUNT,
@@ -148,7 +152,8 @@ public final class ExportSource implements RowSource {
 
   private ProjectionLines projection(String name) {
     CopyFailures.require(
-        projections.containsKey(name), "Its line of type `projection` must precede it.");
+        projections.containsKey(name),
+        "This line must come after the line of type `projection` that declares its projection.");
     return projections.get(name);
   }
 
@@ -189,7 +194,7 @@ public final class ExportSource implements RowSource {
   @Override
   public String continuation(ScanContext scan) {
     if (header.offset() == 0 && lastOffset != 0) {
-      return "The lines have got new offsets. Reset each projection, or, if it had processed"
+      return "The import has assigned new offsets. Reset each projection, or, if it had processed"
           + " everything, set its offset to "
           + lastOffset
           + ".";

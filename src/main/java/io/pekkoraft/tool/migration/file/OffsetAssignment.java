@@ -49,7 +49,8 @@ final class OffsetAssignment {
 
   OffsetAssignment(long exportedTo, ScanContext scan, Consumer<SourceRow> out) {
     CopyFailures.require(
-        0 <= exportedTo && exportedTo < Offsets.at(Long.MAX_VALUE), "No store has such an offset.");
+        0 <= exportedTo && exportedTo < Offsets.at(Long.MAX_VALUE),
+        "The `offset` of the header is negative or too large.");
     this.exportedTo = exportedTo;
     this.last = exportedTo;
     this.out = out;

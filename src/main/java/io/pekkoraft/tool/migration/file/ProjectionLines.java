@@ -133,7 +133,8 @@ final class ProjectionLines {
   private String storedKeyOf(ExportLine.Row row) {
     var table = row.table().orElse(RowKeys.UNNAMED);
     CopyFailures.require(
-        keyTypes.containsKey(table), "The `tables` of the view don't have that of the row.");
+        keyTypes.containsKey(table),
+        "The row's `table` is not listed in the `tables` of its view.");
     CopyFailures.require(
         row.key() != null && row.key().stream().allMatch(Objects::nonNull),
         "The line needs a `key`.");
@@ -187,7 +188,7 @@ final class ProjectionLines {
           new Commit(line.projection(), buildNumber, List.of(), Optional.empty(), List.of(skip));
       CopyFailures.require(
           target.ask(commit) == Outcome.COMMITTED,
-          "A skip of projection " + line.projection() + " can't be stored.");
+          "The record of a skipped event of projection " + line.projection() + " can't be stored.");
     }
     for (var rest = rows.entries().map(ProjectionLines::changeOf).iterator(); rest.hasNext(); ) {
       var changes = new ArrayList<RowChange>();

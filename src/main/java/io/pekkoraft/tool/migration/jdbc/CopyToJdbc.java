@@ -86,7 +86,9 @@ public final class CopyToJdbc {
     this.passes = passes;
     this.savedBase = new ChecksummedFile(source.workDirectory().resolve("base-" + source.name()));
     CopyFailures.require(
-        source.mark().isEmpty(), "The source is an unfinished copy. Finish it first.");
+        source.mark().isEmpty(),
+        "The replicated journal is an unfinished copy of another journal. Finish that migration"
+            + " first.");
     this.sourceVersion = source.lastOffsets();
     var heads = source.heads();
     this.ids = heads.keySet();

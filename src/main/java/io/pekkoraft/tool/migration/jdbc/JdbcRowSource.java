@@ -157,8 +157,8 @@ public record JdbcRowSource(
       }
       CopyFailures.require(
           !tagSeparator.isEmpty(),
-          "The legacy schema joins the tags of an event. Pass the plugin's setting tagSeparator to"
-              + " --tag-separator. Its default is a comma.");
+          "The legacy schema joins the tags of an event into one column. Pass the value of the"
+              + " plugin's setting tagSeparator to --tag-separator. Its default is a comma.");
       return Set.copyOf(List.of(joined.split(Pattern.quote(tagSeparator))));
     }
 

@@ -194,7 +194,8 @@ public final class JdbcTables {
           database
               .value(sql("SELECT count(*) FROM %s WHERE event_id IS NULL", tags.get()))
               .equals("0"),
-          "Some tags have no event_id. Set it to the ordering of their events.");
+          "Some rows of the tag table have no event_id. Set each row's event_id to the value of the"
+              + " column `ordering` of its event.");
     }
   }
 
@@ -281,8 +282,8 @@ public final class JdbcTables {
         """
         Projections continue from their stored offsets.
         Do not start the old application again: it would lack the events written after the migration, and projections would skip the events that it writes.
-        To let it fail instead, run: ALTER TABLE %s RENAME TO %s_migrated;
-        Note for a fallback (docs/journal/migration-rollback.md): events end at offset %s, durable states at %s.\
+        To make the old application fail if it is started, run: ALTER TABLE %s RENAME TO %s_migrated;
+        Keep these offsets for a rollback (docs/journal/migration-rollback.md): events end at offset %s, durable states at %s.\
         """;
     var last = lastOffsets();
     var plainName = firstTable().replaceAll(".*\\.|\\W", "");

@@ -37,10 +37,10 @@ record NameSpellings(JdbcDatabase database, List<String> tables, String column, 
       }
     }
     var kind =
-        "The database takes these spellings as one name, but the replicated journal does not. Let"
-            + " the application use only one, and pass it to "
+        "The database takes these spellings as one name, but the replicated journal does not."
+            + " Change the application to use only one spelling, and pass that spelling to "
             + option
-            + ": all their rows then get that one.";
+            + ". The rows of all these spellings are then copied under the chosen name.";
     for (var group : ambiguousNames().map(this::spellingsOf).distinct().toList()) {
       var isChosen = renamed.keySet().containsAll(group);
       findings.ambiguity(isChosen, kind, "'" + String.join("', '", group) + "'");

@@ -110,7 +110,11 @@ public record ProjectionOffsets(
           offset ->
               continued.merge(
                   id, offset, BinaryOperator.maxBy(Comparator.comparing(numbers::translate))),
-          () -> lines.add(id + " is a view, or has another source: its offset was left alone."));
+          () ->
+              lines.add(
+                  id
+                      + " fills a view, or does not read this journal, so its offset was not"
+                      + " translated."));
     }
     var rows = new ArrayList<List<?>>();
     continued.forEach(

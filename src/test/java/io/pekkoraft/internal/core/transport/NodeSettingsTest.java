@@ -16,6 +16,7 @@ class NodeSettingsTest {
     assertThatThrownBy(() -> NodeSettings.requireSupportedHeartbeats(Duration.ofMillis(19)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
-            "pekko-raft.heartbeat-interval = 19ms: it must be at least 20ms between nodes.");
+            "pekko-raft.heartbeat-interval = 19ms: it must be at least 20ms for peers that"
+                + " communicate over the network.");
   }
 }

@@ -218,10 +218,11 @@ class NodeErasureTest {
 
     // For the durable state. The entity's erasure is then not the first.
     assertThatThrownBy(() -> await(RaftStore.get(n1).erase()))
-        .hasMessageContaining("Node n3 has not erased.")
+        .hasMessageContaining("Node n3 has not erased the deleted data.")
         .hasMessageNotContaining("n2");
     ctl("delete-entity Note|a --yes").exits(0);
-    assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
+    assertThat(ctl("erase --wait 90").exits(1).out())
+        .contains("Nodes that have not finished erasing: n3.");
 
     isOver.set(true);
     assertErased(directory.resolve("n1"));

@@ -161,7 +161,7 @@ class ProjectionWaitTest {
     assertThat(obstacle(Optional.of(ID), /* isForced= */ true)).isEmpty();
 
     store.group.execute(new ChangeRebuild("v", 1, ChangeRebuild.Step.FREEZE));
-    assertThat(obstacleOf(ID)).contains("waits for the end of its rebuild");
+    assertThat(obstacleOf(ID)).contains("waits until the rebuild of the view has finished");
     store.group.execute(new ChangeRebuild("v", 1, ChangeRebuild.Step.SWITCH));
     assertThat(obstacleOf(ID)).isEmpty();
   }
@@ -276,7 +276,7 @@ class ProjectionWaitTest {
     store.group.execute(TestRows.commit("v", TestRows.put("k", "v")));
 
     assertThat(obstacleOf(ID))
-        .contains("with and without its unnamed table", "Finish any rollout", "ctl rebuild v");
+        .contains("does not declare its unnamed table", "Finish any rollout", "ctl rebuild v");
   }
 
   @Test

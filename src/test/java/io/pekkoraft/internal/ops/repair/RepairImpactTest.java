@@ -159,7 +159,7 @@ class RepairImpactTest {
     var cleanup = CleanupScope.ofId(Data.ENTITIES, ID).with(RepairOption.RESET_NUMBERS);
 
     assertThatThrownBy(() -> CleanupRun.applyAll(preview(cleanup), runOf(cleanup)::apply))
-        .hasMessageContaining("was deleted, but its numbers are not reset");
+        .hasMessageContaining("was deleted, but its sequence numbers are not reset");
   }
 
   @Test
@@ -272,9 +272,9 @@ class RepairImpactTest {
   void otherSnapshotStore() throws Exception {
     var offset = append(ID);
 
-    assertThat(risks(replace(offset))).contains("other store");
+    assertThat(risks(replace(offset))).contains("default snapshot store");
     assertThat(risks(replace(offset, RepairOption.KEEP_SNAPSHOTS))).isEmpty();
     assertThat(preview(CleanupScope.ofId(Data.ENTITIES, ID)).notes())
-        .anyMatch(it -> it.contains("other store"));
+        .anyMatch(it -> it.contains("default snapshot store"));
   }
 }

@@ -245,11 +245,11 @@ class SliceHandoverTest {
     group.execute(prepare("b", RUN, Optional.of(foreign)));
 
     assertThatThrownBy(() -> register("other-job", slices(0, 511)))
-        .hasMessageContaining("very slices of instance a");
+        .hasMessageContaining("same slices as instance a");
     assertThatThrownBy(() -> register("tagged", new Feed(Feed.Kind.EVENTS_BY_TAG, "t")))
         .hasMessageContaining("between tags and slices");
     assertThatThrownBy(() -> takeOver("c", slices(512, 767)))
-        .hasMessageContaining("offset of instance b is no Sequence");
+        .hasMessageContaining("offset of instance b is not a Sequence");
   }
 
   @Test

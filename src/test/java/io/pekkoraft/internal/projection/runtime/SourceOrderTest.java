@@ -228,7 +228,7 @@ class SourceOrderTest {
   void inclusiveStart() {
     order.beginsAfter(Optional.of("Monday"));
 
-    assertThat(arrive("Monday")).contains("begin after the offset");
+    assertThat(arrive("Monday")).contains("start after the offset");
   }
 
   @Test

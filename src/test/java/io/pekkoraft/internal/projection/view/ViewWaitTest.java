@@ -597,6 +597,6 @@ class ViewWaitTest implements TestClient {
     commit("other", 2);
     assertThat(failureOf(wait))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("no query of this event store");
+        .hasMessageContaining("not a query of this event store");
   }
 }

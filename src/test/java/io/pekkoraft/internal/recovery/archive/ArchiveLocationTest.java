@@ -127,7 +127,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     cluster.restartAfter(Duration.ZERO); // So that no node knows the archiver of the snapshot.
     writeAndArchive();
     store.objects = snapshot;
-    assertRefusedOnAllNodes(cluster, "has gone back");
+    assertRefusedOnAllNodes(cluster, "has been rolled back");
 
     cluster.archiver().archiver.overrideOwnershipCheck();
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);

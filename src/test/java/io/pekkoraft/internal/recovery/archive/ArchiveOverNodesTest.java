@@ -209,7 +209,7 @@ class ArchiveOverNodesTest {
     drill();
     assertThat(ctl("status").out())
         .contains("Archive: restorable to", "s3://archives/notes", "\nLast restore drill: passed");
-    assertThat(ctl("claim-archive").exits(1).err()).contains("needs no override");
+    assertThat(ctl("claim-archive").exits(1).err()).contains("does not need to be claimed");
   }
 
   @Test

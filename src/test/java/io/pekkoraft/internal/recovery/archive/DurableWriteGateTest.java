@@ -160,7 +160,8 @@ class DurableWriteGateTest {
     store.objects = new TreeMap<>();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
-    assertThat(node.durableGate.problems().get(0).description()).contains("is not the one");
+    assertThat(node.durableGate.problems().get(0).description())
+        .contains("is not the archive that this node used");
 
     store.objects = mounted;
     stops.revokePromotion();

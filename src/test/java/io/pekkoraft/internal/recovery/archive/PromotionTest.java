@@ -312,7 +312,7 @@ class PromotionTest extends StandbyFixture {
     assertThat(standby().problems(Optional.empty()))
         .singleElement()
         .asString()
-        .contains("not ended");
+        .contains("not completed");
 
     assertThat(delayed.toFile().renameTo(decision.toFile())).isTrue();
     work();

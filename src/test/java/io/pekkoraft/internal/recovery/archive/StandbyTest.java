@@ -280,7 +280,8 @@ class StandbyTest extends StandbyFixture {
     work();
     workAfterMinute();
 
-    assertRefused(/* isForced= */ true, "no state has a replica of each group");
+    assertRefused(
+        /* isForced= */ true, "no restored point in time for which each event group has a replica");
     assertKeepsDamage(node);
   }
 
@@ -340,7 +341,8 @@ class StandbyTest extends StandbyFixture {
     node.start();
     work();
 
-    assertRefused(/* isForced= */ true, "no state has a replica of each group");
+    assertRefused(
+        /* isForced= */ true, "no restored point in time for which each event group has a replica");
 
     store.hook = () -> {};
     cluster.pass(MINUTE);

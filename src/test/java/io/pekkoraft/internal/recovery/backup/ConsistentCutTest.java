@@ -49,6 +49,6 @@ class ConsistentCutTest {
         .forEach(
             request ->
                 assertThatThrownBy(() -> handlesWithWritesBefore(request))
-                    .hasMessageContaining("has changed while it should pause"));
+                    .hasMessageContaining("has applied a write while it should have been paused"));
   }
 }

@@ -71,7 +71,7 @@ class EventGroupFilesTest {
               () -> {
                 while (batches.next().join().size() > 0) {}
               })
-          .hasMessageContaining("does not lead to batch " + cut.batch());
+          .hasMessageContaining("are not available up to batch " + cut.batch());
     }
   }
 

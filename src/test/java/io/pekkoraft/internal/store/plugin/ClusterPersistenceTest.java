@@ -189,7 +189,7 @@ class ClusterPersistenceTest {
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
     var all = CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Note|");
     assertThatThrownBy(() -> await(new Repairs(node).preview(all)))
-        .hasMessageContaining("n2 has not said which types it runs");
+        .hasMessageContaining("n2 has not reported which entity types it runs");
     Cluster.get(node).down(killed);
     awaitValue(() -> Node.get(node).placement().roster().get("n2"), NodeRoster.Entry::hasStopped);
     assertThatThrownBy(() -> await(new Repairs(node).preview(all)))

@@ -32,8 +32,8 @@ class PluginSectionsTest {
           b = <query>                                                  | Set b.write-plugin
           b = <journal> { namespace = b }; c = ${b} { other = 1 }      | b and c take their namespace
           b = <journal> { namespace = "b:" }                           | A namespace must have
-          q = <query> { write-plugin = absent }                        | is no replicated journal
-          q = <query> { write-plugin = q }                             | is no replicated journal
+          q = <query> { write-plugin = absent }                        | is not a replicated journal
+          q = <query> { write-plugin = q }                             | is not a replicated journal
           pekko-raft.persistence.journal.namespace = b                 | in a copy
           b = <journal> { namespace = b }; q = <query> { write-plugin = b }; r = ${q}      | q and r take
           b = <journal> { namespace = b }; q = <query> { write-plugin = b, namespace = c } | differs

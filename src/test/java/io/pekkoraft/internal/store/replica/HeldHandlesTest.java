@@ -34,6 +34,6 @@ class HeldHandlesTest {
     handles.release(id);
     assertThat(closed).containsExactly("handle");
     assertThat(timers).isEmpty();
-    assertThatThrownBy(() -> handles.use(id)).hasMessageContaining("stood still");
+    assertThatThrownBy(() -> handles.use(id)).hasMessageContaining("was not used for");
   }
 }

@@ -347,7 +347,7 @@ class ReplicaCopyTest {
     receiver.replica.attach().start(GroupId.of(8), receiver);
 
     assertThatThrownBy(() -> receiver.replica.beginCopy(checkpoint))
-        .hasMessageContaining("takes no copy");
+        .hasMessageContaining("rejects a copy");
   }
 
   @Test

@@ -61,7 +61,7 @@ class QuarantineWatchTest {
   void refill() {
     stepWith(Recovery.QUORUM);
     assertThat(damaged).exists();
-    assertThat(status.damage()).singleElement().asString().contains("is being refilled");
+    assertThat(status.damage()).singleElement().asString().contains("is being copied again");
 
     stepWith(Recovery.REFILLED);
     watch.step();

@@ -134,7 +134,7 @@ class SelfHealingTest {
     ctl("release-outvoted n3", 1);
     assertThat(quarantined()).singleElement().matches(it -> !BitFlips.files(it, ".*sst").isEmpty());
 
-    assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 deletes [state/events-0.");
+    assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 will delete [state/events-0.");
     awaitSound();
     leadFrom("n3");
   }

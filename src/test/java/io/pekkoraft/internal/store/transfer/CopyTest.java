@@ -360,7 +360,7 @@ class CopyTest {
   void space() {
     rig.receiver.spareBytes = ALL_BYTES - 1;
     rig.stepFor(Duration.ofSeconds(7));
-    assertThat(rig.problem().orElseThrow()).contains("the disk lacks", "min-free-space");
+    assertThat(rig.problem().orElseThrow()).contains("the disk needs another", "min-free-space");
     assertThat(rig.first.replica().checkpointIds()).isEmpty();
     assertThat(rig.network.checkpoints()).isOne();
     assertThat(rig.network.fileBytes()).isZero();
@@ -381,7 +381,8 @@ class CopyTest {
     rig.stepUntil(() -> other.stored().lastBatch() == 1);
     rig.stepFor(Duration.ofSeconds(7));
 
-    assertThat(rig.problem()).hasValueSatisfying(it -> assertThat(it).contains("the disk lacks"));
+    assertThat(rig.problem())
+        .hasValueSatisfying(it -> assertThat(it).contains("the disk needs another"));
   }
 
   @Test

@@ -145,8 +145,8 @@ final class ClusterFounder {
     if (!hasLoggedSearch) {
       hasLoggedSearch = true;
       LOG.info(
-          "This node looks for {} s for the last members of the Pekko Cluster, {}, before it"
-              + " replaces that cluster.",
+          "This node searches for {} s for the last known members of the Pekko Cluster, {}. If it"
+              + " reaches none of them, a new Pekko Cluster can replace that cluster.",
           SEARCH_TIME.toSeconds(),
           sought.stream().map(NodeIncarnation::address).toList());
     }

@@ -71,7 +71,8 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
    */
   public String describeWait() {
     var silent = silentMembers();
-    return "This node knows no placement yet. If the cluster has none, it is created when "
+    return "This node knows no placement table yet (the record of which nodes hold the replicas)."
+        + " If the cluster has none, the table is created when "
         + replicas
         + " nodes with a data directory are present (pekko-raft.placement.replicas), and all"
         + " members have answered. Nodes with a data directory so far: "

@@ -52,8 +52,8 @@ public record MembershipDiagnosis(
   Optional<String> warning() {
     if (!directory.self().hasJoined()) {
       return Optional.of(
-          "This node has not joined the Pekko Cluster. Its replicas do not need that, but Cluster"
-              + " Sharding and singletons do. "
+          "This node has not joined the Pekko Cluster. Its replicas do not need cluster membership,"
+              + " but Cluster Sharding and singletons do. "
               + joinAdvice());
     }
     return Optional.of(rules().strays().stream().map(NodeReport::address).toList())
@@ -69,7 +69,7 @@ public record MembershipDiagnosis(
   private String joinAdvice() {
     if (!rules().mainCluster().isEmpty()) {
       return "A restarted node rejoins only while all other members are reachable: start or down"
-          + " them.";
+          + " the unreachable members.";
     }
     return cluster.mayFound()
         ? "A new cluster is formed when the group "
@@ -80,12 +80,12 @@ public record MembershipDiagnosis(
 
   static String seedAdvice(PekkoCluster cluster) {
     if (cluster.usesBootstrap()) {
-      return "Check that Cluster Bootstrap is started, and its new-cluster-enabled and"
-          + " required-contact-point-nr.";
+      return "Check that Cluster Bootstrap is started, and check its settings new-cluster-enabled"
+          + " and required-contact-point-nr.";
     }
     return cluster.seedNodes().isEmpty()
         ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
-        : "Check pekko.cluster.seed-nodes; a new cluster needs "
+        : "Check pekko.cluster.seed-nodes; forming a new cluster needs "
             + (cluster.provider() == Provider.QUORUM ? "all seed nodes." : "the first seed node.");
   }
 }

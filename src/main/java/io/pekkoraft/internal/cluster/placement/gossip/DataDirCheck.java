@@ -80,8 +80,9 @@ public final class DataDirCheck {
       return new Decision.Refuse(
           "Data directory "
               + dataDir.id()
-              + " was given up by `pekko-raft recover`. Keep a copy of its data directory,"
-              + " which may have lost writes, and start this node with an empty one.");
+              + " was given up as lost by `pekko-raft recover`. Keep a copy of the directory,"
+              + " because it may contain writes that the recovered groups do not have. Then start"
+              + " this node with an empty data directory.");
     }
     var hasSearched = searched.compareTo(SEARCH_TIME) >= 0;
     for (var other : directory.others()) {

@@ -133,8 +133,8 @@ public final class DurableStorage {
               + " is "
               + kind.get()
               + ", so restarting the nodes would destroy the cluster's data. Use a persistent"
-              + " volume (on Kubernetes, a StatefulSet), or leave the data to other nodes with"
-              + " pekko-raft.placement.role. If the data may be lost, set "
+              + " volume (on Kubernetes, a StatefulSet), or store the data only on other nodes by"
+              + " setting pekko-raft.placement.role. If the data may be lost, set "
               + ALLOW
               + " = on.");
     }

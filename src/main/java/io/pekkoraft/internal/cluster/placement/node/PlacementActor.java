@@ -687,9 +687,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    */
   private void reportExistingCluster(Address stranger) {
     var reason =
-        "This node creates no new, empty cluster, because "
+        "This node will not create a new, empty cluster, because "
             + stranger
-            + " has the data of an existing cluster, and has looked for one of its nodes at this"
+            + " has the data of an existing cluster, and expects a node of that cluster at this"
             + " address. To join that cluster, add that node to the seed nodes of this node; see"
             + " docs/operations/lost-quorum.md. To start an empty cluster, stop that node, or use"
             + " other addresses. In both cases, restart this node.";

@@ -227,7 +227,7 @@ final class RecoveredGroupCheck {
   private static boolean failed(String group, Throwable failure) {
     LOG.warn(
         "The replica of the recovered group {} can't be prepared on this node. The node tries"
-            + " again. If this warning repeats, check its disk. Cause: {}",
+            + " again. If this warning repeats, check this node's disk. Cause: {}",
         group,
         ExceptionCauses.unwrapped(failure).toString());
     return false;

@@ -35,7 +35,9 @@ public record Eviction(
   }
 
   public enum Reason {
-    CLUSTER_REPLACED("no member of its Pekko Cluster was reachable, so a new one replaces it"),
+    CLUSTER_REPLACED(
+        "no member of its Pekko Cluster was reachable, so a new Pekko Cluster replaces that"
+            + " cluster"),
     SECOND_CLUSTER("it was in a second Pekko Cluster"),
     PROCESS_ENDED("its process has ended"),
     LEASE_EXPIRED("it has not renewed its lease"),

@@ -165,7 +165,8 @@ public record MachinePlanner(
             + ".";
     return Problem.of(Kind.MACHINE_WAITING, text)
         .withAdvice(
-            "If the application no longer needs its data, run `pekko-raft ctl delete-group "
+            "If the application no longer needs this group's data, run `pekko-raft ctl delete-group"
+                + " "
                 + name
                 + "`.");
   }
@@ -184,6 +185,6 @@ public record MachinePlanner(
     }
     return table.paused()
         ? "The placement is paused. Run `pekko-raft ctl placement resume`."
-        : "They are being created, which takes a few seconds.";
+        : "The replicas are being created, which takes a few seconds.";
   }
 }

@@ -142,7 +142,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             .toList();
     if (!withoutQuorum.isEmpty()) {
       throw new IllegalArgumentException(
-          "These groups have no reachable quorum, which a change of their replicas needs: "
+          "The number of replicas can't be changed, because these groups have no reachable quorum: "
               + withoutQuorum
               + ". Nothing was changed. Start the nodes that are down, or see `pekko-raft"
               + " recover`.");
@@ -246,7 +246,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     }
     return Optional.of(
         table.paused() || !present.containsAll(up)
-            ? "Replicas may not move to it while moves are paused, or nodes are down."
+            ? "Replica moves are paused or some nodes are down, which can prevent replicas from"
+                + " moving to it."
             : "Given the zones and capacities of the nodes, no replica has had to move to it.");
   }
 

@@ -196,7 +196,8 @@ public record QuorumRecovery(
                 + " on node "
                 + table.dataDirs().get(dataDir).node()
                 + " does not answer, but may have the newest data. Nothing was changed. Try again"
-                + " when it has started, or stop that node and name it as lost.");
+                + " when the replica has started, or stop that node and pass its name to"
+                + " `pekko-raft recover` as a lost node.");
       }
     }
     var founder =
@@ -255,7 +256,8 @@ public record QuorumRecovery(
 
   public static IllegalArgumentException outdatedPlan() {
     return new IllegalArgumentException(
-        "The plan is outdated. Nothing was changed. Ask for a new plan.");
+        "The recovery plan is outdated. Nothing was changed. Run `pekko-raft recover` again to get"
+            + " a new plan.");
   }
 
   private PlacementTable withRecoveryGeneration(PlacementTable current, Choice choice) {

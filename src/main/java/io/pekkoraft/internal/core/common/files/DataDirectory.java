@@ -137,9 +137,10 @@ public final class DataDirectory {
       throw error.apply(
           "A restore into ["
               + directory
-              + "] is running or was interrupted. Wait for it, or repeat its command. The restore"
-              + " of a standby finishes after `pekko-raft backup promote ARCHIVE`. If the command"
-              + " refuses the directory, empty all its data directories first.");
+              + "] is running or was interrupted. Wait for the restore to finish, or repeat the"
+              + " restore command. The restore of a standby finishes after `pekko-raft backup"
+              + " promote ARCHIVE`. If the restore command rejects this directory, first empty all"
+              + " target directories of that restore.");
     }
   }
 
@@ -172,8 +173,8 @@ public final class DataDirectory {
           "["
               + directory
               + "] holds an unfinished copy of another journal. Stop the old application, and run"
-              + " `migrate` without --live until it finishes. If that has already said that both"
-              + " sides are equal, remove `"
+              + " `migrate` without --live until it finishes. If `migrate` has already reported"
+              + " that both sides are equal, remove `"
               + UNFINISHED_MIGRATION
               + "` from this directory.");
     }

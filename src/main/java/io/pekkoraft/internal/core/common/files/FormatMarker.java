@@ -52,7 +52,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
             + " its data with `pekko-raft journal to-cluster`, or use an empty directory."),
     CLUSTER(
         "belongs to a node of a Pekko Cluster, but this node runs without one. Nothing was changed."
-            + " Write include classpath(\"pekko-raft\") in its configuration, or"
+            + " Write include classpath(\"pekko-raft\") in this node's configuration, or"
             + " classpath(\"pekko-raft-cluster\") if the cluster has no journal. To leave the"
             + " cluster, restore a backup with `pekko-raft backup restore --no-cluster --groups"
             + " 1`.");

@@ -255,8 +255,9 @@ final class PersistentCollections {
               () ->
                   new IllegalArgumentException(
                       value.getClass().getName()
-                          + " is not a collection of PCollections itself, so it can't be read back."
-                          + " Use one of those, or register a Jackson module for it."))
+                          + " is not one of PCollections' own collection classes, so it can't be"
+                          + " read back. Use a class from org.pcollections, or register a Jackson"
+                          + " module for your class."))
           .storedName;
     }
 

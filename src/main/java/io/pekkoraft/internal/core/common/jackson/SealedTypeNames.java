@@ -124,8 +124,8 @@ public final class SealedTypeNames extends TypeIdResolverBase {
   @Override
   public String getDescForKnownTypeIds() {
     return names.values()
-        + ". If a subtype was renamed, or another subtype now has the same simple name, annotate it"
-        + " with @JsonTypeName and its stored name";
+        + ". If a subtype was renamed, or another subtype now has the same simple name, annotate"
+        + " the original subtype with @JsonTypeName and the name under which it was stored";
   }
 
   @Override

@@ -53,8 +53,9 @@ public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector
     new DefaultFailureDetectorRegistry<String>(() -> this).heartbeat("probe");
     if (!member.equals("probe")) {
       throw new IllegalStateException(
-          "This version of Pekko does not tell a failure detector its member, which downing by a"
-              + " Raft quorum needs. Use a version from 1.0.3 to 1.7.");
+          "This version of Pekko does not pass the monitored member's address to a failure"
+              + " detector. Downing by a Raft quorum needs that address. Use a version of Pekko"
+              + " from 1.0.3 to 1.7.");
     }
   }
 }

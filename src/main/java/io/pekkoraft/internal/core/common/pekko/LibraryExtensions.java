@@ -30,9 +30,11 @@ public final class LibraryExtensions {
       if (config.getStringList(key).stream().noneMatch(it -> it.startsWith("io.pekkoraft."))) {
         throw new IllegalArgumentException(
             key
-                + " lacks the extensions of Pekko Raft, because it was replaced in "
+                + " does not contain the extensions of Pekko Raft, because the list was replaced in"
+                + " "
                 + config.getValue(key).origin().description()
-                + ". In a named block, += replaces the list too. Move your own extensions to "
+                + ". If your settings are nested in a named block, such as my-app { ... }, += also"
+                + " replaces the list. Move your own extensions to "
                 + section
                 + ".extensions.");
       }

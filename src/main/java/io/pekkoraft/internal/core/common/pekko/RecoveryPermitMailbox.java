@@ -45,7 +45,9 @@ public final class RecoveryPermitMailbox implements MailboxType {
   public static void requireInUse(ActorSystem system) {
     Persistence.get(system).recoveryPermitter(); // This call starts the permitter actor.
     MailboxHooks.require(
-        system, RecoveryPermitMailbox.class, "entities and replicas could wait for each other");
+        system,
+        RecoveryPermitMailbox.class,
+        "entities and Raft replicas could deadlock over recovery permits");
   }
 
   private static final class Requests extends UnboundedMailbox.MessageQueue {

@@ -49,9 +49,10 @@ public record FormatVersions(int oldest, int newest) {
     if (version > newest) {
       return "Use a newer release.";
     }
-    return "Start or restore it with version 0.2.0, and run its `pekko-raft ctl export`. Then fill"
-        + " empty data directories with `pekko-raft migrate from-export` of this release. An export"
-        + " lacks your own state machines: see docs/operations/upgrades.md.";
+    return "Start or restore it with version 0.2.0, and run `pekko-raft ctl export` of that"
+        + " version. Then import the exported file into empty data directories with"
+        + " `pekko-raft migrate from-export` of this release. An export contains only the"
+        + " journal's data, not your own state machines: see docs/operations/upgrades.md.";
   }
 
   /**

@@ -36,10 +36,10 @@ public final class SupportedStack {
         && SupportedStack.class.getResource("/org/apache/pekko/cluster/typed/Cluster.class")
             == null) {
       throw new IllegalStateException(
-          "The settings are those of a cluster, which needs the dependency "
+          "The configuration sets pekko.actor.provider = cluster, which needs the dependency "
               + pekkoModule("cluster-typed")
-              + ". For a store in one JVM, write include classpath(\"pekko-raft-persistence\")"
-              + " instead of \"pekko-raft\".");
+              + ". To run the journal in one JVM without a cluster, write include"
+              + " classpath(\"pekko-raft-persistence\") instead of \"pekko-raft\".");
     }
   }
 
@@ -48,7 +48,8 @@ public final class SupportedStack {
       throw new IllegalStateException(
           "Pekko Raft does not run on Pekko "
               + pekko
-              + ", because it uses internal classes of Pekko. Use a version from 1.0.3 to 1.7.");
+              + ", because Pekko Raft depends on internal classes of Pekko. Use a version from"
+              + " 1.0.3 to 1.7.");
     }
     if (scala.startsWith("2.12.")) {
       throw new IllegalStateException(

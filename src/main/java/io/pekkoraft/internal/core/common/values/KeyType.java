@@ -35,7 +35,8 @@ public record KeyType(List<ValueType> parts) {
   public static KeyType parse(String name) {
     if (!name.matches("(text|number|instant)(\\+(text|number|instant)){0,7}")) {
       throw new IllegalArgumentException(
-          "The type of a key must be like text or text+number+instant.");
+          "The type of a key must be text, number or instant, or up to 8 of these joined by '+',"
+              + " such as text+number+instant.");
     }
     var parts = Stream.of(name.toUpperCase(Locale.ROOT).split("\\+"));
     return new KeyType(parts.map(ValueType::valueOf).toList());

@@ -48,15 +48,16 @@ final class LeaderHints {
    */
   String cause(List<PeerId> peers) {
     if (peers.stream().allMatch(peer -> transport.whyUnreachable(peer).isPresent())) {
-      return "None of them runs in this actor system or on a reachable node. If this node runs no"
-          + " peer of the group, the peers' nodes may need pekko-raft.node.accept-newcomers = on.";
+      return "None of the peers runs in this actor system or on a reachable node. If this node runs"
+          + " no peer of the group, the peers' nodes may need"
+          + " pekko-raft.node.accept-newcomers = on.";
     }
     return namedBy.entrySet().stream()
         .filter(hint -> transport.whyUnreachable(hint.getKey()).isEmpty())
         .flatMap(hint -> hint.getValue().flatMap(it -> unreachable(hint.getKey(), it)).stream())
         .findFirst()
         .or(this::versionMismatch)
-        .orElse("Check that a quorum of them is running.");
+        .orElse("Check that a quorum of the peers is running.");
   }
 
   /**

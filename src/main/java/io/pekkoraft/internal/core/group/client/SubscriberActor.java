@@ -391,7 +391,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
             + ". "
             + hints
                 .versionMismatch()
-                .orElse("Check that a quorum of them is running and reachable.")
+                .orElse("Check that a quorum of the peers is running and reachable.")
             + " Then subscribe again"
             + (isOpen() ? " after index " + position + "." : "."));
   }
@@ -404,7 +404,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
             + " has not committed index "
             + start.after().orElseThrow()
             + ". The index may come from another group, or from a deleted one of the same name."
-            + " Read the state with readWithIndex, and subscribe after that index.");
+            + " Read the state with readWithIndex, and subscribe after the index that it returns.");
   }
 
   private Behavior<Object> fail(RaftException reason) {

@@ -208,9 +208,9 @@ public final class OtherGroupDetector {
         + current.leader()
         + " leads group "
         + current.group()
-        + " and expects this peer in it. This peer does not lead while that group sends it"
-        + " messages. Restart its node with the data directory of that group, or see \"Two groups"
-        + " have the same name\" in docs/raft/troubleshooting.md";
+        + " and treats this peer as a member of that group. This peer does not lead while that"
+        + " group sends it messages. Restart this peer's node with the data directory of that"
+        + " group, or see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
   }
 
   private String describeOwnGroup() {

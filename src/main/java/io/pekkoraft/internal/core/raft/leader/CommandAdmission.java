@@ -104,7 +104,8 @@ public final class CommandAdmission {
         state.id()
             + " leads, but can't apply the entry at index "
             + failedEntry.index()
-            + ". Try again when it can, or when an operator has skipped the entry. The cause is: "
+            + ". Try again when the leader has applied the entry, or when an operator has skipped"
+            + " the entry. The cause is: "
             + failedEntry.reason());
   }
 
@@ -118,8 +119,8 @@ public final class CommandAdmission {
         state.id()
             + " can't apply the entry at index "
             + failedEntry.index()
-            + ", so the result of the command is unknown. The command may take effect, unless"
-            + " it is that entry and an operator skips it. The cause is: "
+            + ", so the result of the command is unknown. The command may take effect, unless it is"
+            + " itself the failing entry and an operator skips that entry. The cause is: "
             + failedEntry.reason());
   }
 
@@ -144,7 +145,7 @@ public final class CommandAdmission {
     if (stagedBytes > max) {
       throw new Overloaded(
           stagedBytes
-              + " bytes wait for the disk of the leader, "
+              + " bytes are waiting to be written to the disk of the leader, "
               + state.id()
               + "; the limit is "
               + max
@@ -244,7 +245,7 @@ public final class CommandAdmission {
                     "The log can't be shortened, because the group's snapshots fail. The group"
                         + " rejects commands until the cause is corrected: "
                         + reason)
-            .orElse("Try again after its next snapshot.");
+            .orElse("Try again after the peer's next snapshot has freed space in the log.");
     return new Overloaded(
         "The log of "
             + state.id()

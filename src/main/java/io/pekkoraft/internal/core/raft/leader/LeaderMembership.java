@@ -182,7 +182,7 @@ public final class LeaderMembership implements KnownPeers {
           ChangeRefused.Reason.IN_PROGRESS,
           "Another membership change is under way: "
               + other.get().change()
-              + ". Try again when that change has ended.");
+              + ". Try again when that change has completed or failed.");
     }
   }
 
@@ -214,7 +214,7 @@ public final class LeaderMembership implements KnownPeers {
               + ", but only "
               + answering
               + (newVoters.isEmpty() ? "" : " are being added or")
-              + " answer. Start more of them first.");
+              + " answer the leader. Start the voters that are down, and try again.");
     }
   }
 
@@ -251,9 +251,10 @@ public final class LeaderMembership implements KnownPeers {
           new ChangeRefused(
               ChangeRefused.Reason.TIMED_OUT,
               tooSlow.get()
-                  + " does not answer or is too slow: it has the log through index "
+                  + " does not answer or is too slow to catch up: it has acknowledged the log"
+                  + " through index "
                   + followers.match(tooSlow.get())
-                  + " of "
+                  + ", but the leader's last index is "
                   + state.log().lastIndex()
                   + ". The members are unchanged. Check that the peer is running and reports no"
                   + " problem, and try again."));
@@ -442,8 +443,8 @@ public final class LeaderMembership implements KnownPeers {
           new ChangeRefused(
               ChangeRefused.Reason.FAILED,
               from
-                  + " was restarted with a new journal while it was catching up. The members are"
-                  + " unchanged. Try again."));
+                  + " was restarted with an empty or different journal while it was catching up."
+                  + " The members are unchanged. Try again."));
     }
     if (!catchingUp.containsKey(from) && !state.configuration().isLearner(from)) {
       return false;
@@ -529,7 +530,8 @@ public final class LeaderMembership implements KnownPeers {
                   state.id()
                       + " no longer leads term "
                       + term
-                      + ". The change may still complete. Check the members.")));
+                      + ". The change may still complete. Read the group's members before you"
+                      + " repeat the change.")));
     } else {
       completeRequest(StatusReply.error(new RaftException.NotLeader(Optional.empty())));
     }

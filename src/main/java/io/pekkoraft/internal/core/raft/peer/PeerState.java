@@ -184,7 +184,7 @@ public final class PeerState {
           peerEventLog.levelOfChanges(),
           "is not in the committed configuration of its group ({}). This is normal while the peer"
               + " is being added, and after it was removed. If your application manages the members"
-              + " of this group and the peer should be one, add the peer.",
+              + " of this group and the peer should be a member, add it to the group.",
           latest.configuration().description());
     }
   }

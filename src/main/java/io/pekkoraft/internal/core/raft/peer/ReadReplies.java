@@ -105,8 +105,8 @@ public final class ReadReplies {
               + state.id()
               + " has applied its log through index "
               + applier.lastApplied()
-              + ". The index may come from another group, or the group has lost data. Read without"
-              + " the index.");
+              + ". The index may come from another group, or the group has lost data. Repeat the"
+              + " read with a ReadConsistency other than AtLeast.");
     }
   }
 

@@ -230,9 +230,9 @@ public final class RecoveredState {
     }
     if (!first.equals(base.index().next())) {
       throw new IllegalStateException(
-          "The first events of the journal are lost: its entries start at "
+          "The beginning of this peer's journal is missing: its log entries start at index "
               + first
-              + ", but should continue after "
+              + ", but should directly follow the log position "
               + base
               + ". Replace the peer");
     }

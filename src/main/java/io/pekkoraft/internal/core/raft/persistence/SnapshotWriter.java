@@ -271,8 +271,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       getContext()
           .getLog()
           .warn(
-              "{} could not release a frozen state, so its resources may leak. Fix the"
-                  + " application's SnapshotFormat.release, which threw: {}",
+              "{} could not release the result of SnapshotFormat.freeze, so resources may leak. Fix"
+                  + " the application's SnapshotFormat.release, which threw: {}",
               peerName,
               SnapshotException.reason(e));
     }
@@ -339,8 +339,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       getContext()
           .getLog()
           .debug(
-              "{} can't compute the digest of its state at index {}, so the leader does not compare"
-                  + " this state with its own. Cause: {}",
+              "{} can't compute the digest of its state at index {}, so the check for diverging"
+                  + " peers skips this state. Cause: {}",
               peerName,
               request.index(),
               e.toString());

@@ -53,7 +53,10 @@ final class ChangedValueWarning {
     }
     var change = change(serializer, written, readBack);
     if (change.isPresent() && count.getAndSet(Long.MIN_VALUE) > 0) {
-      LOG.warn("Handlers and other nodes get a changed value. {}", change.get().getMessage());
+      LOG.warn(
+          "Serialization changes a command, query, result or published value, so handlers and other"
+              + " nodes receive a value that differs from the original. {}",
+          change.get().getMessage());
     }
   }
 

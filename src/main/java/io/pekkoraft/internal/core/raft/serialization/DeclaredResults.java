@@ -96,7 +96,7 @@ final class DeclaredResults {
    */
   private Class<?> requestNamed(String name) {
     var problem =
-        "A result belongs to "
+        "Can't deserialize a result: its manifest names the request class "
             + PrintableText.line(name)
             + ", which is not a command or a query on this node.";
     try {

@@ -85,7 +85,7 @@ final class SnapshotFileFormat {
     var configuration = meta.configuration();
     if (configuration.size() > MAX_CONFIGURATION_BYTES) {
       throw new IllegalArgumentException(
-          "The configuration for a snapshot has "
+          "The membership configuration in the snapshot's header has "
               + configuration.size()
               + " bytes, but at most "
               + MAX_CONFIGURATION_BYTES
@@ -155,7 +155,7 @@ final class SnapshotFileFormat {
     handle.read(buffer, 0);
     if (buffer.hasRemaining()) {
       throw SnapshotErrors.damaged(
-          file, "ends within its header, after " + buffer.position() + " bytes");
+          file, "is truncated within its header, after " + buffer.position() + " bytes");
     }
     return buffer.flip();
   }

@@ -86,7 +86,8 @@ public final class FactorySetting {
               + setting(system)
               + " can't be used: "
               + (e.getCause() == null ? e : e.getCause())
-              + ". The value must be auto, empty, or micrometer with Micrometer on the class path.",
+              + ". The value must be auto, micrometer (which requires Micrometer on the class"
+              + " path), or \"\" for no metrics.",
           e);
     }
   }

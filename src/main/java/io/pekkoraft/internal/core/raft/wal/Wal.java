@@ -397,8 +397,9 @@ final class Wal implements AutoCloseable {
       log.close();
     } catch (IOException e) {
       LOG.warn(
-          "The journal in [{}] could not record the end of its log. All acknowledged writes are"
-              + " on disk. Check the disk for free space and for errors. Cause: {}",
+          "The journal in [{}] could not record the end position of its log while closing. All"
+              + " acknowledged writes are on disk. Check the disk for free space and for errors."
+              + " Cause: {}",
           directory,
           e.toString());
     } finally {

@@ -191,7 +191,7 @@ public final class RaftNode implements Extension {
 
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       throw new IllegalArgumentException(
-          "The settings for peers on several nodes are missing. Add include"
+          "The settings that peers need to communicate between nodes are missing. Add include"
               + " classpath(\"pekko-raft-node\") (or \"pekko-raft\", for a Pekko Cluster)"
               + " to the application's configuration.");
     }

@@ -189,8 +189,9 @@ final class NodeRoute {
     }
     if (++relayedPings == PINGS_TO_WARN) {
       LOG.warn(
-          "Node {} does not answer directly, so node {} relays the messages to it. Check the"
-              + " network and the firewalls between this node and that one.",
+          "Node {} does not answer directly, so messages to it are relayed through node {}. Check"
+              + " the network and the firewalls between this node and the node that does not"
+              + " answer.",
           node,
           relay);
     }

@@ -274,7 +274,7 @@ public final class InboundRequests {
                 + request.group()
                 + " that was deleted on "
                 + request.from()
-                + ". Call RaftGroup.delete there as well.",
+                + ". Call RaftGroup.delete on the node that still runs the group.",
             Optional.empty()));
   }
 

@@ -107,7 +107,8 @@ public record SerializedRaftException(
     return new OutcomeUnknown(
         "The request was refused for a reason that this node does not know ("
             + reason.orElse("none given")
-            + "). If the other node has a newer version, upgrade this node too. Its message was: "
+            + "). If the other node has a newer version, upgrade this node too. The other node's"
+            + " error message was: "
             + message);
   }
 }

@@ -74,8 +74,9 @@ record HelloFrame(String from, String to, FormatVersions formats) {
       throw new ProtocolException(
           String.format(
               Locale.ROOT,
-              "The other node supports format version %s, but this node supports %s. Upgrade"
-                  + " through a release between the two.",
+              "The other node supports format version %s, but this node supports %s. Upgrade the"
+                  + " older node first to an intermediate release that has a format version in"
+                  + " common with both.",
               hello.formats,
               FormatVersions.SUPPORTED));
     }

@@ -96,8 +96,8 @@ public final class NodeTls {
         && !(provider instanceof PemEngineProvider)) {
       throw new IllegalArgumentException(
           "pekko-raft.tls names certificates, but Artery would not use TLS with them. Add include"
-              + " classpath(\"pekko-raft-tls\") to the configuration. If they are only for HTTP,"
-              + " set pekko-raft.tls.between-nodes = off.");
+              + " classpath(\"pekko-raft-tls\") to the configuration. If the certificates are only"
+              + " for HTTP, set pekko-raft.tls.between-nodes = off.");
     }
     return Optional.ofNullable(provider)
         .map(it -> new NodeTls(it, bound.getHost().orElseThrow(), bound.getPort().orElseThrow()));

@@ -40,8 +40,8 @@ public final class PemEngineProvider implements SSLEngineProvider {
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
-                        "TLS needs files. Set certificate, private-key and authority in"
-                            + " pekko-raft.tls."));
+                        "TLS is enabled, but no PEM files are configured. Set certificate,"
+                            + " private-key and authority in pekko-raft.tls."));
   }
 
   Instant expiry() {

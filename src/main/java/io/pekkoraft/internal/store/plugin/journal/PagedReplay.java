@@ -38,8 +38,9 @@ record PagedReplay(
           range.persistenceId()
               + " was deleted after its snapshot "
               + snapshot
-              + ". Restart the actor; if it uses another snapshot store, delete its snapshots there"
-              + " first.");
+              + " was taken, so it can't recover from that snapshot. Restart the actor. If the"
+              + " actor does not use the replicated snapshot store, first delete its snapshots from"
+              + " the store that it uses.");
     }
     return deliver(range, page);
   }

@@ -236,8 +236,9 @@ record FeedEntries(
                     refusal(
                         reader.query().feeds(),
                         failure.getMessage()
-                            + ". It comes from another cluster, is newer than the backup from which"
-                            + " this one was restored, or was lost with a quorum"));
+                            + ". The offset comes from another cluster, is newer than the backup"
+                            + " from which this cluster was restored, or belongs to a write that"
+                            + " was lost in a loss-of-quorum recovery"));
               } else if (failure != null) {
                 next.completeExceptionally(failure);
               } else {
@@ -255,6 +256,7 @@ record FeedEntries(
             + String.join("\", \"", feeds.stream().map(Feed::name).toList())
             + "\" can't continue: "
             + reason
-            + ". Clear the offset and what was built from it, and read from the beginning.");
+            + ". Clear the offset and the data that was built from the query's results, and read"
+            + " from the beginning.");
   }
 }

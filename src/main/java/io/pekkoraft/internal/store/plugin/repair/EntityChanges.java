@@ -114,7 +114,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   private CompletionStage<Boolean> deleteEntity(String id, boolean keepsState, int attempt) {
     if (attempt > DELETE_ATTEMPTS) {
-      throw new Overloaded(id + " keeps changing. Stop its commands, and delete it again.");
+      throw new Overloaded(
+          id
+              + " was written to during each attempt to delete it. Stop sending commands to the"
+              + " entity, and repeat the deletion.");
     }
     return inspect(id)
         .thenCompose(
@@ -264,7 +267,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
         .thenCompose(
             request ->
                 awaitProjections(id, timeout.dividedBy(POLL_INTERVAL))
-                    .thenCompose(done -> write("reset its numbers", request)));
+                    .thenCompose(done -> write("reset its sequence number or revision", request)));
   }
 
   private CompletionStage<Done> awaitProjections(String id, long polls) {
@@ -279,8 +282,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
               } else if (polls <= 0) {
                 throw new IllegalStateException(
                     id
-                        + " is deleted, but its numbers are not reset, because these projections"
-                        + " have yet to process its data: "
+                        + " is deleted, but its sequence number or revision is not reset, because"
+                        + " these projections have yet to process its data: "
                         + String.join(", ", swept.holders())
                         + ". Try again when they have caught up.");
               }

@@ -184,7 +184,8 @@ class ClusterFounderTest {
   void logsWaits() {
     assertThat(logOf(() -> run(60, leader.seeing(voter))))
         .satisfiesExactly(
-            search -> assertThat(search).contains("looks for 5 s", List.of(address(4)).toString()),
+            search ->
+                assertThat(search).contains("searches for 5 s", List.of(address(4)).toString()),
             leases ->
                 assertThat(leases)
                     .contains("waits for 8 s", List.of(address(4), address(3)).toString()));

@@ -200,8 +200,9 @@ class ChangeMembershipTest {
       leader.receives(accepted(P2, 1));
       assertThat(requestChange(leader, change().remove("p2")).receiveMessage().getError())
           .hasMessage(
-              "The change needs a quorum of the voters [p1, p3] and of the outgoing voters"
-                  + " [p1, p2, p3], but only [p1, p2] answer. Start more of them first.");
+              "The change needs a quorum of the voters [p1, p3] and of the outgoing voters [p1, p2,"
+                  + " p3], but only [p1, p2] answer the leader. Start the voters that are down, and"
+                  + " try again.");
     }
 
     @Test

@@ -267,7 +267,8 @@ public final class NotificationPolls implements PeerFeature {
         + state.group()
         + " serves "
         + waiting.size()
-        + " subscribers and admits no more. Share one subscription on each node.";
+        + " subscribers and admits no more. On each node, share one subscription among the"
+        + " consumers, for example with a BroadcastHub.";
   }
 
   private SubscriptionFailed valuesDiscarded(PollNotifications poll) {
@@ -278,7 +279,7 @@ public final class NotificationPolls implements PeerFeature {
           "Group "
               + state.group()
               + " can't continue the subscription. Read the state with readWithIndex, and subscribe"
-              + " after that index. "
+              + " after the index that it returns. "
               + loss.get().description());
     }
     return new SubscriptionFailed(
@@ -287,9 +288,9 @@ public final class NotificationPolls implements PeerFeature {
             + state.group()
             + " no longer has all values that it has published after index "
             + poll.after()
-            + ": the subscriber was too slow or too late for pekko-raft.notifications.buffer-size,"
+            + ": the subscriber is further behind than pekko-raft.notifications.buffer-size allows,"
             + " or the peers have restarted. Read the state with readWithIndex, and subscribe after"
-            + " that index.");
+            + " the index that it returns.");
   }
 
   private SubscriptionFailed otherGroup() {
@@ -297,7 +298,8 @@ public final class NotificationPolls implements PeerFeature {
         Reason.OTHER_GROUP,
         "Group "
             + state.group()
-            + " was restored from a backup or created anew, so the subscriber's index belongs to"
-            + " another log. Read the state with readWithIndex, and subscribe after that index.");
+            + " was restored from a backup or re-created, so the subscriber's index belongs to"
+            + " another log. Read the state with readWithIndex, and subscribe after the index that"
+            + " it returns.");
   }
 }

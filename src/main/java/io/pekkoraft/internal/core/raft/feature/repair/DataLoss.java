@@ -27,9 +27,9 @@ import java.util.Optional;
  */
 public final class DataLoss implements PeerFeature {
   private static final String INCOMPLETE =
-      "its journal may lack writes that it has acknowledged, so it does not vote. The repair needs"
-          + " a quorum of other voters that have lost nothing: start them. If there are too few,"
-          + " see `pekko-raft recover --help`";
+      "its journal may have lost writes that it has acknowledged, so it does not vote until a"
+          + " leader has repaired it. The repair needs a quorum of other voters that have lost"
+          + " nothing: start them. If there are too few, see `pekko-raft recover --help`";
 
   private final PeerState state;
   private final RaftEventLog events;

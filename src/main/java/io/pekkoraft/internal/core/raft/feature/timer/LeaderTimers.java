@@ -190,7 +190,8 @@ public final class LeaderTimers implements PeerFeature {
             "fires the timer \"{}\", which has {} bytes with its command, but"
                 + " pekko-raft.proposals.max-command-size allows {}. Each peer therefore applies"
                 + " its own copy of the command, and the replicas can differ if the handler depends"
-                + " on the order of a Set.of or a HashMap in it. Keep large data in the state.",
+                + " on the order of a Set.of or a HashMap in the command. Keep large data in the"
+                + " state machine's state instead of the timer's command.",
             PrintableText.line(timer.name()),
             entry.payload().size(),
             maxBytes);

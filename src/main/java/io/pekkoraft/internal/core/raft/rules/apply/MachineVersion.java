@@ -68,7 +68,8 @@ public final class MachineVersion {
         + ". "
         + REMEDY
         + needed
-        + " on this node, unless a leader can send it a snapshot of version "
+        + " of the state machine on this node, unless a leader can send this peer a snapshot of"
+        + " version "
         + oldest
         + " or later.";
   }

@@ -131,9 +131,9 @@ public final class TimerChanges {
         throw EffectRefusal.because(problem + ". Cause: " + e.getMessage());
       }
       throw new CannotApplyException(
-          "The effect can't take place, because "
+          "The command's effect can't be applied, because "
               + problem
-              + ", and deploy that release; or skip the entry. Cause: "
+              + ", and deploy a release with this fix. Alternatively, skip the entry. Cause: "
               + e.getMessage(),
           e);
     }

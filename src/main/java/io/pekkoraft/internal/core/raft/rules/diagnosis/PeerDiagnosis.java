@@ -107,8 +107,9 @@ public final class PeerDiagnosis {
   private void addOtherGroup(PeerId from, GroupId group) {
     add(
         Kind.OTHER_GROUP_DETECTED,
-        "ignores the messages of a peer " + from + " of another group, " + group,
-        "An address may be wrong, or the group may have been bootstrapped twice.");
+        "ignores the messages of peer " + from + ", which belongs to another group, " + group,
+        "A peer may be configured with a wrong address, or the group may have been bootstrapped"
+            + " twice.");
   }
 
   private void checkResources() {
@@ -125,7 +126,7 @@ public final class PeerDiagnosis {
     if (memory.used() >= memory.max()) {
       add(
           Kind.MEMORY_FULL,
-          "accepts no commands, because its log and its writes that wait for the disk take "
+          "accepts no commands, because its log and its pending disk writes take "
               + memory.used()
               + " bytes, and its share of pekko-raft.memory-budget is "
               + memory.max());
@@ -218,7 +219,8 @@ public final class PeerDiagnosis {
   public static Problem writesRefused(SortedSet<PeerId> full) {
     return Problem.of(
             Kind.WRITES_REFUSED,
-            "refuses all writes but deletions, because its quorum needs the full disks of "
+            "refuses all writes but deletions, because its quorum depends on voters with full"
+                + " disks: "
                 + full
                 + " (pekko-raft.event-store.min-free-space)")
         .withAdvice("Enlarge these disks, delete data, or start any node that is down.");

@@ -166,7 +166,7 @@ public final class Membership {
     if (!change.baseVersion().equals(version())) {
       throw new ChangeRefused(
           ChangeRefused.Reason.OUTDATED,
-          "The change is based on version "
+          "The change is based on configuration version "
               + change.baseVersion()
               + ", but the current version is "
               + version()

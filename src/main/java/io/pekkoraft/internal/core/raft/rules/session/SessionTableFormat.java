@@ -101,7 +101,7 @@ final class SessionTableFormat {
     var count = row.replies().size();
     check(
         count <= SessionLimits.MAX_IN_FLIGHT && count <= Long.MAX_VALUE - lowest,
-        "has too many replies from sequence number %s on: %s",
+        "has too many replies in one session (the first has sequence number %s): %s",
         lowest,
         count);
     var replies = new CachedReplies(lowest);
