@@ -1,4 +1,4 @@
-// Sends the user's actions to the node, and shows their results.
+// Sends the actions of the dashboard's user to the node as HTTP requests, and shows each result in a pop-up message.
 
 import { $, el } from '../console/dom.js';
 import { post, request } from '../console/api.js';
@@ -6,7 +6,10 @@ import { state } from './state.js';
 
 const CONFIRM_MILLIS = 4000;
 
-/** Disables the button during the request, and shows the result. */
+/**
+ * Posts `json` to `path`, and disables the button until the request has completed. `done` is the message to show on
+ * success, or a function that computes that message from the JSON response.
+ */
 export async function act(button, path, json, done) {
   await busy(button, async () => {
     const response = await post(path, json);
@@ -14,7 +17,7 @@ export async function act(button, path, json, done) {
   });
 }
 
-/** Shows the result of an action for some seconds. */
+/** Shows a pop-up message for a few seconds. If `bad` is true, the message is styled as an error and stays longer. */
 function toast(message, bad = false) {
   const place = $('toasts');
   while (place.children.length > 2) {
@@ -63,7 +66,7 @@ export function initForms() {
     const key = $('put-key').value;
     busy(event.target.querySelector('button'), async () => {
       const response = await request('PUT', 'kv/' + encodeURIComponent(key), $('put-value').value, 'text/plain');
-      toast(`${key} is ${response.status === 201 ? 'new' : 'replaced'}.`);
+      toast(`The value of ${key} is ${response.status === 201 ? 'new' : 'replaced'}.`);
     });
   });
   $('add-form').addEventListener('submit', (event) => {

@@ -1,9 +1,9 @@
 // Colors, fonts and resolution for drawing on a canvas.
 
-/** A color of the theme. */
+/** Returns the value that a color variable of base.css, such as `accent`, has in the current theme. */
 export const color = (name) => getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
 
-/** A canvas in the resolution of the screen; coordinates are in CSS pixels. */
+/** Sizes a canvas for the screen's pixel density, clears it, and returns a 2D context that uses CSS pixels. */
 export function sharp(canvas, width, height) {
   const ratio = window.devicePixelRatio || 1;
   if (canvas.width !== Math.round(width * ratio) || canvas.height !== Math.round(height * ratio)) {

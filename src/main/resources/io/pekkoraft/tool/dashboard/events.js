@@ -1,12 +1,15 @@
-// The events, the latest first.
+// The dashboard's list of Raft events, such as role changes and membership changes. The latest event is at the top.
 
 import { $, el } from '../console/dom.js';
 
 const MAX_EVENTS = 200;
 
-const latest = new Map(); // The last event of each peer.
+const latest = new Map(); // peer id -> the list item and repeat count of the peer's most recent event
 
-/** Repeated events of a peer are counted and moved to the top, so that they do not displace others. */
+/**
+ * Adds an event to the list. If the event repeats the peer's previous event, the existing item is counted up and moved
+ * to the top instead, so that repetitions do not displace other events.
+ */
 export function addEvent(event) {
   const description = describe(event);
   const when = new Date(event.at);
@@ -36,7 +39,7 @@ function time(element, when) {
 
 export function addGap(count) {
   latest.clear();
-  add(el('li', {}, el('span', { class: 'gap' }, `This page was too slow or disconnected, and has missed ${count} messages.`)));
+  add(el('li', {}, el('span', { class: 'gap' }, `This page was too slow or disconnected, and has missed ${count} updates.`)));
 }
 
 function add(item) {
@@ -50,8 +53,8 @@ function add(item) {
 function describe(event) {
   if (event.kind === 'ConfigurationChanged') {
     const { voters, outgoing, learners } = event.members;
-    const all = `voters ${voters.join(', ') || 'none'}${outgoing.length ? `, with ${outgoing.join(', ')} before` : ''}${learners.length ? `; learners ${learners.join(', ')}` : ''}`;
-    return `${event.committed ? 'knows as committed' : 'uses'}: ${all}`;
+    const all = `voters ${voters.join(', ') || 'none'}${outgoing.length ? ` (joint consensus with the old voters ${outgoing.join(', ')})` : ''}${learners.length ? `; learners ${learners.join(', ')}` : ''}`;
+    return `${event.committed ? 'knows that this configuration is committed' : 'uses this configuration'}: ${all}`;
   }
   if (event.kind !== 'RoleChanged') {
     return event.description;
@@ -59,9 +62,9 @@ function describe(event) {
   const what = {
     LEADER: 'leads',
     FOLLOWER: event.leader ? `follows ${event.leader}` : 'is waiting for a leader',
-    PRE_CANDIDATE: 'becomes a pre-candidate: it hears no leader and asks whether it could win an election',
+    PRE_CANDIDATE: 'becomes a pre-candidate: it has not heard from a leader, and asks whether it could win an election',
     CANDIDATE: 'becomes a candidate',
-    RECOVERING: 'is reading its journal',
+    RECOVERING: 'is reading its stored Raft state',
     JOINING: 'belongs to no group yet',
   }[event.role];
   return `${what}, term ${event.term}`;

@@ -1,16 +1,20 @@
-// The last entries of all logs in a table, with a column for each index.
+// The dashboard's table of the most recent Raft log entries, with a row for each peer and a column for each log index.
+//
+// In the status of a peer (see GroupStateJson.java), `first` and `last` are the bounds of the peer's log, and `tail`
+// has the terms of its most recent entries, starting at the index `tailFirst`. `tail` is missing if the peer runs in
+// another process or has not responded.
 
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { shorten } from './names.js';
 import { state } from './state.js';
 
-const CELL = 28; // A column and its gap, in CSS pixels.
-const HEAD = 60; // The width of the column with the peers.
+const CELL = 28; // The width of an entry's column, including the spacing, in CSS pixels.
+const HEAD = 60; // The width of the first column, which has the peer ids, in CSS pixels.
 const KINDS = {
   NO_OP: 'no-op', LEGACY_NO_OP: 'no-op', CONFIGURATION: 'configuration', OPEN_SESSION: 'opens a session', SESSION_COMMAND: 'command of a session',
   KEEP_ALIVE: 'keeps a session open', CLOSE_SESSION: 'closes a session', COMMAND: 'command', SKIP: 'skips a command',
   TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the machine version',
-  TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the version',
+  TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the state machine version',
 };
 
 let shape = '';
@@ -69,7 +73,7 @@ function build(peers, count) {
       ? Array.from({ length: count }, () => el('td'))
       : [el('td', { class: 'word', colspan: count }, peer.role
         ? 'It runs in another process, which does not send its log here.'
-        : 'No reply, so its log is not known.')]))));
+        : 'No reply from this peer, so its log is not known.')]))));
 }
 
 function drawRow(row, peer, first, count) {
@@ -89,6 +93,10 @@ function drawRow(row, peer, first, count) {
   }
 }
 
+/**
+ * Returns the CSS classes of a cell. `term` is undefined if the entry is not in the peer's `tail`, and `match` is the
+ * leader's matchIndex for the peer. dashboard.css explains the classes.
+ */
 function marks(peer, index, term, match) {
   const all = [];
   if (term === undefined) {
@@ -116,7 +124,9 @@ function marks(peer, index, term, match) {
   return all.join(' ');
 }
 
-/** The entries of one index; there are several if the logs differ. */
+/**
+ * Returns the entries that the peers have at a log index. There are several entries if the logs conflict at that index.
+ */
 const entriesAt = (index) => [...state.entries.values()].filter((entry) => entry.index === index);
 
 const label = (entry) => entry.label ?? KINDS[entry.kind] ?? entry.kind;

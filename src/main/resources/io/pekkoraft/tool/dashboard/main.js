@@ -1,4 +1,6 @@
-// The page: updates the state with the messages of the node, and draws it.
+// The entry point of the dashboard (index.html), the demo page that shows the peers of one Raft group, their logs and
+// their messages. This module receives the node's server-sent events, applies them to the state in state.js, and
+// redraws the page.
 
 import { $, number, text } from '../console/dom.js';
 import { initForms } from './actions.js';
@@ -46,7 +48,7 @@ function headline() {
     text($('subline'), `${size}.${silent.length ? ` No reply from ${silent.join(', ')}.` : ''}${change}`);
   } else {
     const seconds = Math.max(0, Math.round((frame.at - leaderlessSince) / 1000));
-    text($('subline'), `For ${seconds} s. Nothing can be written until a quorum of the voters has elected a leader.`);
+    text($('subline'), `No leader for ${seconds} s. Nothing can be written until a quorum of the voters has elected a leader.`);
   }
 }
 
@@ -60,6 +62,11 @@ function figures() {
   text($('f-latency'), latency ? `${latency.median < 10 ? latency.median.toFixed(1) : Math.round(latency.median)} ms` : '\u2013');
 }
 
+/**
+ * The handler for each type of server-sent event. state.js describes `hello`, `frame`, `samples` and `event`. `lost`
+ * reports how many updates this page has missed. `full` means that the node has rejected this page because too many
+ * dashboards are open, and is handled in stream.js.
+ */
 const handlers = {
   hello(hello) {
     onHello(hello);
@@ -83,13 +90,15 @@ const handlers = {
 
 function onConnection(now, wait) {
   document.body.dataset.connection = now;
-  text($('connection').querySelector('span'), { live: 'Live', lost: 'Disconnected', full: 'Full' }[now]);
+  text($('connection').querySelector('span'), { live: 'Live', lost: 'Disconnected', full: 'Limit reached' }[now]);
   lostAt = now === 'live' ? 0 : lostAt || Date.now();
   retryAt = Date.now() + wait;
   banner();
 }
 
-/** Shows how old the displayed state is. */
+/**
+ * While the page is disconnected, shows a banner with the age of the displayed state or the reason for the rejection.
+ */
 function banner() {
   const connection = document.body.dataset.connection;
   const isLost = connection === 'lost' || connection === 'full';
@@ -98,7 +107,7 @@ function banner() {
     const next = Math.max(0, Math.ceil((retryAt - Date.now()) / 1000));
     const age = Math.round((Date.now() - lostAt) / 1000);
     text($('banner'), connection === 'full'
-      ? 'The maximum number of dashboards for this node is open. This one retries automatically.'
+      ? 'The maximum number of dashboards for this node is open. This page retries automatically.'
       : `The connection to the node is lost. The displayed state is ${age} s old; next attempt ${next > 0 ? `in ${next} s` : 'now'}.`);
   }
 }

@@ -1,4 +1,4 @@
-// The list of peers, with their states and actions.
+// The dashboard's list of peers. Each row shows the Raft state of a peer, and has buttons for actions on that peer.
 
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { getJson } from '../console/api.js';
@@ -85,7 +85,10 @@ function open(row, opened) {
   }
 }
 
-/** Shows why the peer makes no progress. */
+/**
+ * Fetches and shows the node's diagnosis of the peer, which says what, if anything, keeps the peer from making
+ * progress.
+ */
 async function explain(row) {
   row.explainedAt = Date.now();
   try {
@@ -130,23 +133,23 @@ function draw(row, peer) {
 
 function facts(peer) {
   if (!peer.role) {
-    return state.hello?.peerControls ? 'It is not running.' : 'It is not running, or is unreachable.';
+    return state.hello?.peerControls ? 'The peer is not running.' : 'The peer is not running, or is unreachable.';
   }
   const parts = ['term ' + peer.term, peer.votedFor ? 'voted ' + peer.votedFor : 'no vote'];
   if (peer.incarnationMismatch) {
-    return 'It has lost its disk. Restart it with its former data, or remove it and add it again.';
+    return 'The peer has lost its disk. Restart it with its former data, or remove it and add it again.';
   }
   const follower = state.frame.followers?.[peer.id];
   const leader = state.frame.peers.find((other) => other.id === state.frame.leader);
   if (follower && leader && leader.last > follower.match && follower.state === 'REPLICATE') {
-    parts.push(`${number(leader.last - follower.match)} behind`);
+    parts.push(`${number(leader.last - follower.match)} behind the leader`);
   }
   if (follower && follower.state !== 'REPLICATE') {
     parts.push(follower.state === 'SNAPSHOT' ? 'receiving a snapshot' : 'probed by the leader');
   }
   parts.push(`applied ${number(peer.applied)}`);
   if (peer.electionTimer) {
-    parts.push(`timeout ${peer.electionTimer.totalMillis} ms`);
+    parts.push(`election timeout ${peer.electionTimer.totalMillis} ms`);
   }
   return parts.join(' \u00b7 ');
 }

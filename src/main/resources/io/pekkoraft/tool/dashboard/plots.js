@@ -1,4 +1,4 @@
-// Throughput and latency, since the page was opened. The plots are uPlot's (MIT, vendor-uplot.js).
+// The dashboard's plots of throughput and commit latency. They are drawn with uPlot (MIT license, vendor-uplot.js).
 
 import { $ } from '../console/dom.js';
 import { color, font } from './canvas.js';
@@ -18,7 +18,10 @@ export function initPlots() {
   ];
 }
 
-/** The whole time range, but at least half a minute, so that the first values are visible. */
+/**
+ * Returns the range of the time axis, in seconds. The range grows with the data from 30 seconds up to WINDOW_MILLIS, so
+ * that the first values are visible soon after the page has been opened.
+ */
 function span(min, max) {
   const end = max ?? 1;
   return [Math.max(end - WINDOW_MILLIS / 1000, Math.min(min ?? end, end - 30)), end];
@@ -59,7 +62,9 @@ export function drawPlots() {
   $('latency-note').hidden = !leader || Boolean(leader.tail);
 }
 
-/** Averages each value with the three before it, because the rate between two states varies too much. */
+/**
+ * Averages each rate with the three before it, because the rate between two consecutive status updates varies too much.
+ */
 function smooth(values) {
   return values.map((value, i) => {
     const some = values.slice(Math.max(0, i - 3), i + 1).filter((v) => v !== null);

@@ -1,4 +1,5 @@
-// The peers on a ring, and the messages between them.
+// Draws the dashboard's peers as circles on a ring (in SVG), and animates a sample of the Raft messages between the
+// peers as moving dots (on a canvas above the SVG).
 
 import { $, attribute, number, svg, text } from '../console/dom.js';
 import { calm, color, sharp } from './canvas.js';
@@ -65,7 +66,7 @@ function layout(ids) {
     return [id, { x: CENTER.x + ORBIT * Math.cos(angle), y: CENTER.y + ORBIT * Math.sin(angle) }];
   }));
   const heights = [...places.values()].map((place) => place.y);
-  const margin = radius + 36; // For the text above and below.
+  const margin = radius + 36; // Leaves room for the role labels above and below the circles.
   view = { top: Math.min(...heights) - margin, height: Math.max(...heights) - Math.min(...heights) + 2 * margin };
   $('ring-svg').setAttribute('viewBox', `0 ${view.top} ${WIDTH} ${view.height}`);
   for (const [id, circle] of circles) {
@@ -118,7 +119,7 @@ function draw(circle, peer) {
   attribute(circle.group, 'aria-label', `${peer.id}, ${role}; show actions`);
   attribute(circle.sub, 'y', places.get(peer.id).y < CENTER.y - 60 ? -radius - 17 : radius + 27);
   text(circle.sub, peer.isolated ? `${role}, isolated` : role);
-  // The remaining election timeout, as last reported.
+  // The arc around the circle shows the fraction of the election timeout that remained at the peer's last report.
   const timer = peer.electionTimer;
   const part = timer && timer.totalMillis > 0 ? Math.min(1, timer.remainingMillis / timer.totalMillis) : 0;
   attribute(circle.wait, 'stroke-dasharray', part > 0 ? `${(part * 100).toFixed(1)} 200` : '0 200');
@@ -169,7 +170,10 @@ function animate(now) {
   }
 }
 
-/** Requests and replies move on different sides of the line, between the edges of the discs. */
+/**
+ * Draws one message on its way from the sender's circle to the receiver's. `time` is the progress of the animation,
+ * from 0 to 1. The path is curved, so that requests and replies do not overlap. A lost message stops halfway.
+ */
 function dot(context, sample, time) {
   const from = places.get(sample.from);
   const to = places.get(sample.to);

@@ -1,4 +1,12 @@
-// The displayed state, from the messages of the node. Times are those of the node, in milliseconds since 1970.
+// The state that the dashboard displays. It is built from four types of server-sent events, which the node creates in
+// DashboardMessages.java and GroupStateJson.java:
+//
+// - `hello` is the first event of a connection, and has the group's name and the settings for the page.
+// - `frame` is a periodic update with the status of all peers. A peer that has not responded has no `role`.
+// - `event` is a Raft event, such as a role change.
+// - `samples` is a sample of the messages that the peers have sent.
+//
+// Timestamps in these events are from the node's clock, in milliseconds since 1970.
 
 export const WINDOW_MILLIS = 180_000;
 const MAX_SEGMENTS = 400;
@@ -7,9 +15,11 @@ const MAX_SAMPLES = 1200;
 export const state = {
   hello: null,
   frame: null,
-  entries: new Map(), // 'index/term' -> entry
-  segments: new Map(), // peer -> [{from, role, term}]
+  entries: new Map(), // 'index/term' -> log entry
+  segments: new Map(), // peer id -> [{from, role, term}], the periods in which the peer had one role and term
+  // The data of the plots, with one element for each frame: time (s), committed entries per second, and latencies (ms).
   samples: { at: [], rate: [], median: [], p99: [] },
+  // The numbers of sampled (`shown`) and of all Raft messages since the time `second`, and the resulting rates.
   messages: { shown: 0, total: 0, second: 0, perSecond: { shown: 0, total: 0 } },
 };
 
@@ -42,7 +52,10 @@ export function onFrame(frame) {
   sample(before, frame);
 }
 
-/** Events have the exact times of changes. Changes without an event, such as a stopped peer, come from onFrame. */
+/**
+ * Records a role change at its exact time. Changes for which there is no Raft event, such as the stop of a peer, are
+ * recorded by `onFrame`.
+ */
 export function onEvent(event) {
   if (event.kind === 'RoleChanged') {
     segment(event.peer, event.at, event.role, event.term);
@@ -69,7 +82,8 @@ export const commitOf = (frame) => Math.max(0, ...frame.peers.map((peer) => peer
 function sample(before, frame) {
   const { samples } = state;
   const passed = before ? (frame.at - before.at) / 1000 : 0;
-  // The first answer of a peer can raise the commit index although nothing was committed.
+  // A peer that starts to respond can raise the highest known commit index although nothing was committed, so no rate
+  // is computed for such a frame.
   const answering = ({ peers }) => peers.filter((peer) => peer.role).length;
   const comparable = passed > 0 && passed < 5 && answering(frame) <= answering(before);
   const rate = comparable ? Math.max(0, commitOf(frame) - commitOf(before)) / passed : null;
@@ -83,7 +97,10 @@ function sample(before, frame) {
   }
 }
 
-/** The mean of the last two seconds, so that the number is readable. */
+/**
+ * Returns the committed entries per second, or null if unknown. The rate is averaged over the last two seconds, so that
+ * the displayed number is steady enough to read.
+ */
 export function recentRate() {
   const { at, rate } = state.samples;
   const end = at[at.length - 1];
@@ -91,7 +108,7 @@ export function recentRate() {
   return last.length ? last.reduce((a, b) => a + b) / last.length : null;
 }
 
-/** The last measured value, unless it is older than five seconds. */
+/** Returns the most recent commit latency in milliseconds, or null if none was measured in the last five seconds. */
 export function recentLatency() {
   const { at, median, p99 } = state.samples;
   for (let i = at.length - 1; i >= 0 && at[i] > at[at.length - 1] - 5; i--) {

@@ -5,10 +5,11 @@ const SILENCE_MILLIS = 25_000; // The node sends a heartbeat every 10 s.
 const RETRY_MILLIS = [500, 1000, 2000, 4000];
 
 /**
- * Listens until the page is closed.
+ * Receives the server-sent events of `path` until the page is closed, and reconnects whenever the connection is lost.
  *
  * @param onEvent called with the type and the data of each event
- * @param onState called with 'live', 'lost' or 'full', and the milliseconds until the next attempt
+ * @param onState called with the state of the connection, and the milliseconds until the next attempt to connect. The
+ *     state is 'live', 'lost', or 'full' if the node has rejected this page because too many dashboards are open
  */
 export async function listen(path, onEvent, onState) {
   let last = null;
@@ -23,7 +24,7 @@ export async function listen(path, onEvent, onState) {
         onEvent(event.type, JSON.parse(event.data));
       }, () => onState('live', 0));
     } catch {
-      // The connection is lost, as after the end of the stream.
+      // A failed connection is handled like a stream that the node has closed: the code below reconnects.
     }
     const wait = full ? 10_000 : RETRY_MILLIS[Math.min(failures++, RETRY_MILLIS.length - 1)];
     onState(full ? 'full' : 'lost', wait);

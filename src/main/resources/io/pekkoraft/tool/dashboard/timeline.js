@@ -1,4 +1,4 @@
-// The roles of the peers over the last minutes.
+// Draws a timeline of the Raft roles, with one row for each peer. The dashboard and the ticket office demo both use it.
 
 import { $, attribute } from '../console/dom.js';
 import { color, font, sharp } from './canvas.js';
@@ -10,7 +10,10 @@ export const LEFT = 56;
 const FOOT = 20;
 const TOP = 18;
 
-/** `frame` has the time, the peers and the leader; `segments` has the roles of each peer (see state.js). */
+/**
+ * Draws the last `windowMillis` milliseconds. `frame` has the current time (`at`), the peers and the id of the leader.
+ * `segments` maps each peer id to the periods in which the peer had one role, as [{from, role, term}], oldest first.
+ */
 export function drawTimeline({ frame, segments }, windowMillis) {
   const canvas = $('timeline');
   const peers = frame.peers.map((peer) => peer.id);
@@ -66,7 +69,9 @@ export function drawTimeline({ frame, segments }, windowMillis) {
   attribute(canvas, 'aria-label', description(elections, frame));
 }
 
-/** Labels the starts of terms, the latest first, so that older ones are dropped when there is no space. */
+/**
+ * Labels each won election with its term. The latest is drawn first, so that older labels are omitted if they overlap.
+ */
 function terms(context, elections, x, muted, width) {
   context.font = font(11);
   context.fillStyle = muted;

@@ -1,11 +1,13 @@
-// The steps from the kill of a node to the audit of the journal, each with the time since the kill.
+// Draws the ticket office demo's failover checklist: the steps by which the cluster recovers after the user has killed
+// a node, each with the time since the kill. The last step is an audit, which checks that the journal contains every
+// sale that was confirmed to a customer. The data is a FailoverTimeline.Report (see FailoverTimeline.java).
 
 import { $, el, number, redraw, text } from '../console/dom.js';
 import { plural } from '../console/units.js';
 
 const list = (names) => new Intl.ListFormat('en').format([...new Set(names)].sort());
 
-/** Each step has a text for the time before it is completed, and one for its result. */
+/** The texts of each step: `expected` is shown until the step is completed, and `result` afterward. */
 const STEPS = {
   leader: {
     expected: 'The other nodes elect a leader.',
@@ -16,7 +18,7 @@ const STEPS = {
     result: ({ killed }) => `${killed.id} was downed and removed from the Pekko Cluster.`,
   },
   shards: {
-    expected: 'Cluster Sharding moves its shards to the other nodes.',
+    expected: 'Cluster Sharding moves the killed node\'s shards to the other nodes.',
     result: ({ killed, movedShards }) => (killed.shards.length > 0
       ? `Cluster Sharding moved ${plural(killed.shards.length, 'shard')} to ${list(Object.values(movedShards))}.`
       : `${killed.id} had no shards.`),
@@ -28,8 +30,8 @@ const STEPS = {
   audited: {
     expected: 'An audit searches the journal for each confirmed sale.',
     result: ({ audit }) => (hasFailed(audit)
-      ? `The journal lacks ${number(audit.missing)} of ${number(audit.checked)} confirmed sales, and has ${plural(audit.soldTwice, 'seat')} sold twice.`
-      : `No confirmed sale is missing: the journal has all ${number(audit.checked)} made until then, and no seat sold twice.`),
+      ? `The journal is missing ${number(audit.missing)} of ${number(audit.checked)} confirmed sales, and has ${plural(audit.soldTwice, 'seat')} sold twice.`
+      : `No confirmed sale is missing: the journal has all ${number(audit.checked)} sales that were checked, and no seat was sold twice.`),
   },
 };
 

@@ -1,4 +1,5 @@
-// The sales of each second, above the dashboard's timeline of the leaders.
+// Draws the last minute of the ticket office demo: a bar chart of the confirmed sales per second, and below that chart
+// the Raft role of each node over time (see dashboard/timeline.js).
 
 import { $, number, text } from '../console/dom.js';
 import { color, font, sharp } from '../dashboard/canvas.js';

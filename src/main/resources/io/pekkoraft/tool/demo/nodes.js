@@ -1,4 +1,6 @@
-// The headline, and a card for each node with its Raft state and its shards.
+// Draws the headline of the ticket office demo's page, and a card for each node with its Raft state and its Cluster
+// Sharding shards. The role, term and commit index are those of the node's peer in the first of the Raft groups that
+// store the demo's events. The data of a node is a NodeObserver.ObservedNode (see NodeObserver.java).
 
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { act } from '../dashboard/actions.js';
@@ -8,7 +10,7 @@ import { roleOf } from '../dashboard/state.js';
 const MOVE = { duration: 700, easing: 'ease-in-out' };
 
 const cards = new Map();
-const chips = new Map(); // One element for each shard, which moves between the cards.
+const chips = new Map(); // shard id -> the shard's element, which moves between the cards of the nodes
 
 const kill = (button, id) => act(button, `demo/nodes/${id}/kill`, undefined, `${id} was killed.`);
 const start = (button, id) => act(button, `demo/nodes/${id}/start`, undefined, `${id} starts from its own disk.`);
@@ -25,7 +27,10 @@ export function drawNodes({ nodes, failover }, leader) {
   drawShards(nodes, failover);
 }
 
-/** The main button never takes the quorum away: while a node is down, it starts that node. */
+/**
+ * Updates the main button, which kills the leader if all nodes are up. Otherwise the button starts the stopped node, so
+ * that pressing it repeatedly cannot cost the cluster its quorum.
+ */
 function drawNextAction(stopped, leader) {
   const button = $('next-action');
   text(button, stopped ? `Start ${stopped.id} again` : 'Kill the leader');
@@ -70,7 +75,10 @@ function draw(card, node) {
   text(card.count, number(node.shards.length));
 }
 
-/** A shard that runs nowhere stays on its last node, marked as lost. */
+/**
+ * Puts each shard on the card of its node. A shard that is not running on any node stays on the card of its last node,
+ * and gets the CSS class `lost`.
+ */
 function drawShards(nodes, failover) {
   const running = new Map(nodes.flatMap((node) => node.shards.map((shard) => [shard.id, { ...shard, node: node.id }])));
   for (const { id, shows, node } of running.values()) {
@@ -85,7 +93,7 @@ function drawShards(nodes, failover) {
   chips.forEach((chip, id) => chip.classList.toggle('lost', !running.has(id)));
 }
 
-/** Lets a shard slide from its previous node to the new one. */
+/** Moves a shard's element into the shard list of a node, with an animation unless the user prefers reduced motion. */
 function move(chip, list) {
   const { parentElement: previous, offsetLeft: x, offsetTop: y } = chip;
   if (previous !== list) {

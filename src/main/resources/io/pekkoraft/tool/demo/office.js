@@ -1,4 +1,6 @@
-// The page: the seats of the chosen show and, if this process runs all nodes, the cluster.
+// The entry point of the ticket office demo's page (office.html). The demo sells the seats of shows, with one sharded,
+// persistent entity for each show. The page shows the seats of the selected show. If the server runs all nodes of the
+// demo in its own process, the page also shows the nodes, and lets the user kill and restart them.
 
 import { getJson } from '../console/api.js';
 import { $, el, number, text } from '../console/dom.js';
@@ -39,10 +41,13 @@ async function buyOrCancel(seat) {
   map.busy(seat, false);
 }
 
-/** Without `taken`, the seats stay as they were last seen, and fade. */
+/**
+ * Draws the seats. `taken` maps each sold seat to its customer. If `taken` is null, because the show has not responded,
+ * the seats keep their last known state and are dimmed.
+ */
 function drawSeats(taken) {
   $('seats').classList.toggle('silent', !taken);
-  text($('count'), taken ? `${Object.keys(taken).length} of ${map.size} sold` : 'waiting for the show');
+  text($('count'), taken ? `${Object.keys(taken).length} of ${map.size} sold` : 'waiting for the show to respond');
   if (taken) {
     map.paint(taken, me);
   }
@@ -74,7 +79,10 @@ function drawCluster(state) {
   }
 }
 
-/** Draws the JSON of a path again and again while the page is visible; null if there is no answer. */
+/**
+ * Polls `path` while the page is visible, and passes each JSON response to `draw`, or null if the request failed.
+ * `pause` is the delay between requests, in milliseconds.
+ */
 async function poll(path, pause, draw) {
   if (!document.hidden) {
     draw(await getJson(path).catch(() => null));

@@ -1,10 +1,16 @@
-// The seats of a show, ten rows of ten. One seat is in the tab order; arrow keys move between seats.
+// The seat map of a show in the ticket office demo: ten rows of ten buttons. Only one seat at a time is in the tab
+// order, and the arrow keys move the focus between the seats.
 
 import { el } from '../console/dom.js';
 
 const ROWS = [...'ABCDEFGHIJ'];
 const COLUMNS = 10;
 
+/**
+ * Creates the seat map in `container`. A click on a seat calls `onPress` with the seat's name, such as A4. In the
+ * returned object, `paint` takes the sold seats (seat -> customer) and the user's own customer name, `holder` returns
+ * the customer who has bought a seat, and `busy` marks a seat while a request for that seat is pending.
+ */
 export function seatMap(container, onPress) {
   const seats = new Map();
   let taken = {};

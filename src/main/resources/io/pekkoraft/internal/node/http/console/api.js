@@ -1,4 +1,5 @@
-// Requests to this node. If the node requires a token, the user is asked once, and the tab keeps it.
+// Sends HTTP requests to the node that serves the page. If the node requires the admin token, a dialog asks the user
+// for the token, which is then kept in the tab's session storage for later requests.
 
 import { $, el } from './dom.js';
 
@@ -13,7 +14,9 @@ function headers(more = {}) {
   return token ? { ...more, 'X-Admin-Token': token } : more;
 }
 
-/** A failed request; `message` is for the user. */
+/**
+ * The error for a failed request. `status` is the HTTP status, or 0 without a response. `message` is shown to the user.
+ */
 export class RequestFailed extends Error {
   constructor(status, message) {
     super(message);
@@ -21,7 +24,7 @@ export class RequestFailed extends Error {
   }
 }
 
-/** Asks for the token, with one dialog for all requests. Resolves to false if the user cancels. */
+/** Asks the user for the admin token. Concurrent requests share one dialog. Resolves to false if the user cancels. */
 function askForToken() {
   tokenDialog ??= new Promise((resolve) => {
     const dialog = $('token-dialog') ?? document.body.appendChild(createTokenDialog());
@@ -94,7 +97,10 @@ async function reason(response) {
 export const post = (path, json) => request('POST', path, json === undefined ? undefined : JSON.stringify(json));
 export const getJson = async (path) => (await request('GET', path)).json();
 
-/** A JavaScript number would round a long or a decimal of an event or a row. */
+/**
+ * A reviver for JSON.parse that keeps the original digits of numbers, if the browser supports JSON.rawJSON. Without it,
+ * a 64-bit integer or a long decimal in an event or in a row of a view would be rounded to a JavaScript number.
+ */
 export function keepDigits(key, value, context) {
   return typeof value === 'number' && JSON.rawJSON && context.source !== String(value) ? JSON.rawJSON(context.source) : value;
 }

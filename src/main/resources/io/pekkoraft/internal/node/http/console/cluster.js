@@ -1,4 +1,6 @@
-// The verdict, the nodes, the groups and the moves of the front page.
+// Draws the sections of the web console that describe the cluster: the summary of its health (the "verdict"), the
+// totals, the nodes, the Raft groups, the replicas that are moving between nodes, and the running queries ("readers").
+// `status` is the response of GET raft/cluster (see ClusterStatus.java).
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
 import { UNKNOWN, age, bytes, elapsed, millis, plural } from './units.js';
@@ -18,7 +20,7 @@ export function drawCluster(status) {
   redraw($('spares'), spares(status.nodes), (lines) => lines.map((line) => el('li', {}, line)));
   redraw($('groups'), status.groups, (groups) => groups.map(tile));
   $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
-  text($('groups-sum'), 'select one to see its peers');
+  text($('groups-sum'), 'select a group to see its peers');
   redraw($('risks'), risks(status.problems), (lines) => lines.map((line) => el('li', {}, line)));
   $('moves-card').hidden = !status.moves.length && !status.paused;
   $('paused').hidden = !status.paused;
@@ -43,13 +45,13 @@ function verdict(status) {
 
 const description = (problem) => problem.description;
 
-/** What is served, and what a further failure would do. */
+/** Returns a text that says whether reads and writes continue, and which further failures the cluster would survive. */
 function outlook({ condition, groups, nodes, problems, toleratedFailures, toleratedZoneFailures }) {
   if (condition === 'split' || !groups.length || problems.some(({ kind }) => kind === 'just-started')) {
     return '';
   }
   if (condition === 'unavailable') {
-    return 'A group without a quorum is neither read nor written.';
+    return 'A group without a quorum serves neither reads nor writes.';
   }
   const continues = groups.some((group) => group.refusesWrites) ? 'Reads continue. ' : 'Reads and writes continue. ';
   const available = condition === 'degraded' ? continues : '';
@@ -58,7 +60,7 @@ function outlook({ condition, groups, nodes, problems, toleratedFailures, tolera
   }
   const any = (count, noun) => (count === 1 ? `any one ${noun}` : `any ${count} ${noun}s`);
   const zones = toleratedZoneFailures > 0 ? `, or of ${any(toleratedZoneFailures, 'zone')}`
-    : toleratedZoneFailures === 0 ? ', but the failure of a zone can stop groups' : '';
+    : toleratedZoneFailures === 0 ? ', but the failure of a zone can make groups unavailable' : '';
   return available + (toleratedFailures > 0
     ? `The cluster survives the failure of ${any(toleratedFailures, 'node')}${zones}.`
     : 'If another node fails, groups can become unavailable.');
@@ -87,14 +89,14 @@ function totals(status) {
   const backup = status.lastBackup;
   total('t-backup', backup ? age(backup.time, status.time) : 'None', backup ? '' : 'degraded');
   text($('t-backup').querySelector('dt'), backup ? `Last backup, ${bytes(backup.bytes)}` : 'Last backup');
-  attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'ctl backup DIR takes one');
+  attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'To take a backup, run ctl backup DIR');
 }
 
 function showDrill(drill, now) {
   $('t-drill').hidden = false;
   total('t-drill', !drill ? 'None' : drill.failure ? 'Failed' : 'Passed', drill?.failure ? 'unavailable' : '');
   text($('t-drill').querySelector('dt'), drill ? `Restore drill, ${age(drill.time, now)}` : 'Restore drill');
-  attribute($('t-drill'), 'title', drill?.time ?? 'Schedule pekko-raft backup verify --restore');
+  attribute($('t-drill'), 'title', drill?.time ?? 'To test the archive, schedule pekko-raft backup verify --restore');
 }
 
 function showArchive({ location, newest, age: millis, problem, lastDrill }, now) {
@@ -140,7 +142,7 @@ function meter(fraction, label, state = '') {
   return el('span', { class: `meter ${state}`, role: 'img', 'aria-label': label, title: label }, filled);
 }
 
-/** Nodes with the same reason share a line. */
+/** Returns lines that explain why some nodes hold no replica. Nodes with the same reason share a line. */
 function spares(nodes) {
   const reasons = new Set(nodes.map((node) => node.whyNoReplica).filter(Boolean));
   return [...reasons].map((reason) => {
@@ -164,7 +166,7 @@ function tile(group) {
 
 function risks(problems) {
   const lines = problems.filter(({ peer, severity }) => peer && severity !== 'notice').map(description);
-  return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl explain lists the others.'] : lines;
+  return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'Run ctl explain to list the other problems.'] : lines;
 }
 
 function readerRow({ query, node, readers, lagMillis }) {

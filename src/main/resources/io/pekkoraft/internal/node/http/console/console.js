@@ -1,4 +1,6 @@
-// The front page: polls the status of the cluster, and draws it.
+// The entry point of the web console (console.html), which shows the nodes, Raft groups, projections and entities of a
+// cluster. This module polls the cluster's status (see ClusterStatus.java), and passes it to the modules that draw the
+// sections of the page.
 
 import { $, text } from './dom.js';
 import { pollCluster } from './api.js';

@@ -1,8 +1,10 @@
-// DOM functions that all modules use.
+// DOM functions that the web console, the dashboard and the ticket office demo share.
 
 export const $ = (id) => document.getElementById(id);
 
-/** An element with attributes and children; `on...` attributes are listeners. */
+/**
+ * Creates an HTML element with attributes and children. An attribute such as `onclick` is added as an event listener.
+ */
 export function el(name, attributes = {}, ...children) {
   const element = document.createElement(name);
   set(element, attributes);
@@ -29,7 +31,7 @@ function set(element, attributes) {
   }
 }
 
-/** Changes the page only if the text is new, because screen readers announce changes. */
+/** Sets the text of an element, but only if the text differs, because screen readers announce every change. */
 export function text(element, value) {
   if (element.textContent !== value) {
     element.textContent = value;
@@ -46,7 +48,10 @@ export const number = (value) => new Intl.NumberFormat('en').format(value);
 
 const drawn = new WeakMap();
 
-/** Replaces the children only if the data has changed, so that focus, selection and tooltips stay. */
+/**
+ * Replaces the element's children with the result of `children(data)`. Does nothing if `data` is the same as in the
+ * previous call for this element, so that the focus, the text selection and open tooltips are preserved.
+ */
 export function redraw(element, data, children) {
   const key = JSON.stringify(data);
   if (drawn.get(element) !== key) {

@@ -1,9 +1,15 @@
-// Lists persistence ids, and shows the events, snapshots and state of one, or the events of a tag or a time.
+// The web console's form for inspecting stored entities. It lists persistence ids, shows the events, snapshots or
+// durable state of one entity, and finds events by tag or time range. EntitiesRoute.java describes the requests.
 
 import { $, el, redraw, text } from './dom.js';
 import { getJson, keepDigits, post } from './api.js';
 
-/** For each request: the field that the user types, the field that continues it, and how much is shown at a time. */
+/**
+ * The kinds of look-up, keyed by the last segment of their path. `field` is the request field that takes the user's
+ * input, and `cursor` is the request field that takes the position of the next page. `batch` is the number of items
+ * that are shown at a time, and `hint` is the input's placeholder. `found` and `none` are the notes for a result with
+ * and without items.
+ */
 const SUBJECTS = {
   list: { field: 'prefix', cursor: 'after', batch: 50, hint: 'prefix, or empty for all', found: 'Persistence ids, in no particular order.', none: 'There is no such id.' },
   events: { field: 'id', cursor: 'from', batch: 50, found: 'Events, the oldest first.', none: 'This id has no events. It may have snapshots or a durable state.' },
@@ -13,18 +19,18 @@ const SUBJECTS = {
 };
 const MAX_BATCH_CHARACTERS = 1 << 20;
 
-let listedAt = null; // The cluster's condition at the last listing of the namespaces.
+let listedAt = null; // The cluster's health (`condition`) when the namespaces were last listed.
 let lookups = 0; // Identifies the latest look-up, so that a late answer to an earlier one is dropped.
 let field = 'prefix';
-let name = ''; // Kept apart from the input, which would drop the line breaks of a listed id.
+let name = ''; // The prefix, id or tag to look up. The input element would drop the line breaks of a listed id.
 
-/** Shows the form only where it works. */
+/** Shows the form if the cluster has an event store and the server allows reading the application's data. */
 export function offerEntities({ eventStore, access, condition }) {
   $('entities-card').hidden = !eventStore;
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
     text($('lookup-note'), 'This server shows entities only with an admin token. Set pekko-raft.http.admin-token on the node.');
-  } else if (eventStore && condition !== listedAt) { // A listing reads from all groups, so it is not repeated regularly.
+  } else if (eventStore && condition !== listedAt) { // Listing reads from all groups, so repeat it only on a change.
     listedAt = condition;
     listNamespaces();
   }
@@ -57,7 +63,10 @@ function lookUp() {
   load($('subject').value, { namespace: $('namespace').value, [field]: name || undefined, since: timeOf($('since')), until: timeOf($('until')) });
 }
 
-/** Shows one batch, and offers the next. A batch may take many pages, because a page of a search can be empty. */
+/**
+ * Loads and shows one batch of items, and offers the next batch with the More button. A batch may need many requests,
+ * because the server can return an empty page for a search that has further results.
+ */
 async function load(action, request) {
   const { cursor, batch, found, none } = SUBJECTS[action];
   const lookup = lookups;
@@ -104,7 +113,7 @@ function link(id, namespace) {
 
 function itemRow({ sequenceNr, revision, timestamp, tags, payload }, entity) {
   const value = 'json' in payload ? JSON.stringify(payload.json, null, 2)
-    : payload.text ?? `It can't be shown: ${payload.unreadable}${payload.base64 ? `\nbase64: ${payload.base64}` : ''}`;
+    : payload.text ?? `The payload can't be shown: ${payload.unreadable}${payload.base64 ? `\nbase64: ${payload.base64}` : ''}`;
   return el('li', {},
     el('div', {},
       el('b', { title: payload.manifest }, `${sequenceNr ?? revision} \u00b7 ${payload.manifest.replace(/.*[.$]/, '') || 'value'}`),

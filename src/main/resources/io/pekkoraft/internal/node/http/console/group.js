@@ -1,4 +1,5 @@
-// The peers of the group that the URL's fragment selects, with the diagnosis of `ctl explain`.
+// Draws the web console's table of the peers of one Raft group. The URL's fragment (#group=NAME) selects the group.
+// Each row includes the peer's problems, as the command `ctl explain` reports them.
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
 import { getJson } from './api.js';
@@ -15,7 +16,10 @@ export function drawGroup(status) {
   refresh();
 }
 
-/** Has at most one request in flight, because a peer that is down delays the answer. */
+/**
+ * Redraws the table, and fetches the diagnosis of the selected group. At most one request is in flight, because a peer
+ * that is down delays the response.
+ */
 async function refresh() {
   draw();
   const group = selected();

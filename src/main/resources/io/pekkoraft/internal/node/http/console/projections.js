@@ -1,4 +1,6 @@
-// Shows the projections with their instances, pauses and resumes them, and lists the rows of a view.
+// The web console's section for projections. It lists each projection with its instances (one for each ProjectionId),
+// pauses and resumes projections, and shows their failures, skipped events and the rows of their views. A view is a
+// read model that a projection fills and that is kept in the event store. ProjectionStatus.java describes the data.
 
 import { $, el, number, redraw, text } from './dom.js';
 import { getJson, keepDigits, post } from './api.js';
@@ -6,16 +8,23 @@ import { UNKNOWN, age, bytes, duration, plural } from './units.js';
 
 const PAGE = 50;
 const COLORS = { running: 'healthy', waiting: 'degraded', unknown: 'degraded', failing: 'unavailable', stopped: 'unavailable' };
+/**
+ * The labels for a projection that has a gap, that is, has missed events of its source. `accepted` means that the
+ * application or an operator has accepted the gap (see ProjectionStatus.Gap).
+ */
 const GAPS = {
   accepted: { text: 'a gap was accepted', color: 'degraded' },
-  missed: { text: 'it has missed events', color: 'unavailable' },
+  missed: { text: 'the projection has missed events', color: 'unavailable' },
 };
 
-const bodies = new Map(); // name -> the table bodies of its heading and of its instances
+const bodies = new Map(); // projection name -> the two tbody elements for its heading and for its instances
 let isPolling = false;
 let requests = 0; // Identifies the latest request, so that a late answer to an earlier one is dropped.
 
-/** Has a request of its own, so that a group that does not answer delays no other part of the page. */
+/**
+ * Fetches and draws the list of projections. This request is separate from the request for the cluster's status, so
+ * that a Raft group that does not respond delays no other part of the page.
+ */
 export async function pollProjections({ eventStore, access, time }) {
   if (eventStore && !isPolling) {
     isPolling = true;
@@ -24,7 +33,7 @@ export async function pollProjections({ eventStore, access, time }) {
     if (listing) {
       draw(listing, access, time);
     } else {
-      text($('projections-note'), 'This list could not be renewed.');
+      text($('projections-note'), 'The list of projections could not be refreshed.');
     }
   }
 }
@@ -34,7 +43,7 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
   $('projections').hidden = !projections.length;
   text($('projections-note'), [
     silentGroups.length ? `The list may be incomplete: no answer from ${plural(silentGroups.length, 'group')}.` : '',
-    silentNodes.length ? `It is unknown what runs on ${silentNodes.join(', ')}.` : ''].join(' ').trim());
+    silentNodes.length ? `It is unknown which projection instances run on ${silentNodes.join(', ')}.` : ''].join(' ').trim());
   redraw($('projections'), projections.map(({ name }) => name), (names) => {
     bodies.clear();
     names.forEach((name) => bodies.set(name, [el('tbody', { 'data-projection': name }), el('tbody', { 'data-instances': name })]));
@@ -42,10 +51,11 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
   });
   for (const { name, state, view, instances, skipped, partitionOffsets, rebuild, gap, heldBack } of projections) {
     const [heading, body] = bodies.get(name);
-    // The numbers change all the time, and must not take the focus from a button.
+    // The sizes and counts change all the time, so they are set separately. Redrawing the heading for each change would
+    // take the focus from its buttons.
     redraw(heading, { name, state, gap, access, skipped, tables: view && view.tables.map((it) => it.name), hasFailed: instances.some((it) => it.lastFailure) }, headingRow);
     text(heading.querySelector('small'), [view && size(view), rebuild && rebuildText(rebuild), GAPS[gap]?.text,
-      heldBack && `holds back ${plural(heldBack.events, 'deleted event')}`].filter(Boolean).join('; '));
+      heldBack && `holds back ${plural(heldBack.events, 'deleted event')} from erasure`].filter(Boolean).join('; '));
     redraw(body, [instances.map((it) => ({ ...it, lastFailure: it.lastFailure && age(it.lastFailure.time, now) })), partitionOffsets],
       ([shown]) => [...shown.map(instanceRow), ...Object.entries(partitionOffsets).map(partitionRow)]);
   }
@@ -56,13 +66,13 @@ const badge = (state) => el('span', { class: `state ${COLORS[state] ?? ''}` }, s
 const rowCount = (rows) => `${number(rows)} ${rows === 1 ? 'row' : 'rows'}`;
 
 const size = (view) => [rowCount(view.rows), bytes(view.bytes),
-  ...view.tables.filter((it) => it.name).map((it) => `${rowCount(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
+  ...view.tables.filter((it) => it.name).map((it) => `${rowCount(it.rows)} in ${it.name}${it.lacksEvents ? ' (has missed events)' : ''}`),
   ...view.incompleteIndexes.map((index) => `${view.failedIndexes.includes(index) ? 'failed' : 'filling'} index ${index}`)].join(', ');
 
 function rebuildText({ progress: { state, view, instances }, waitsFor, frozen, abandonedSwitches }) {
   const lag = Math.max(0, ...instances.map((it) => it.lagMillis ?? 0));
   return [`rebuild ${state}`, view && size(view), lag && `${duration(lag)} behind`, waitsFor && `waits for ${waitsFor}`,
-    frozen ? 'old rows frozen' : abandonedSwitches && 'switch abandoned'].filter(Boolean).join(', ');
+    frozen ? 'old rows frozen (not updated)' : abandonedSwitches && 'an attempt to switch to the new rows was abandoned'].filter(Boolean).join(', ');
 }
 
 function headingRow({ name, state, gap, access, skipped, tables, hasFailed }) {
@@ -95,7 +105,10 @@ function instanceRow({ key, state, nodes, offset, lagMillis, failuresInARow, las
 
 const partitionRow = ([key, offset]) => el('tr', { class: 'optional' }, el('td', { colspan: 3 }, `partition ${key}`), el('td', { colspan: 3 }, offset));
 
-/** Sends a request that needs the token. `show` gets the result, and returns a note for the user. */
+/**
+ * Sends a request about one projection, which may require the admin token. `show` is called with the response, and
+ * returns a note for the user.
+ */
 async function send(action, name, body, show) {
   const request = ++requests;
   $('row-search').hidden = action !== 'rows';
@@ -132,11 +145,11 @@ function showFailures(name) {
 function showSkipped(name) {
   send('skipped', name, {}, ({ count, events }) => {
     events.forEach(({ instance, offset, persistenceId, sequenceNr, reason, cause, time }) => addDetail(
-      persistenceId ? `${persistenceId}, number ${sequenceNr}` : `offset ${offset}`,
+      persistenceId ? `${persistenceId}, sequence number ${sequenceNr}` : `offset ${offset}`,
       time,
       reason === 'moved' ? `Instance ${instance} was set to this offset by hand.`
         : `Instance ${instance} has failed at offset ${offset} with ${cause}. The ${reason} has skipped the event.`));
-    const rest = count > events.length ? ` The list is full, and lacks ${number(count - events.length)} more.` : '';
+    const rest = count > events.length ? ` The list is full, so it omits ${number(count - events.length)} more.` : '';
     return `The events that ${name} has skipped, oldest first.${rest}`;
   });
 }
@@ -149,7 +162,7 @@ function showRows(name, table, prefix, after) {
     showRows(name, table, $('row-prefix').value);
   };
   send('rows', name, { table, prefix, after, limit: PAGE }, ({ rows, next }) => {
-    rows.forEach(({ key, value, unreadable }) => addDetail(key, '', unreadable ? `It can't be read: ${unreadable}` : JSON.stringify(value, null, 2)));
+    rows.forEach(({ key, value, unreadable }) => addDetail(key, '', unreadable ? `The row can't be read: ${unreadable}` : JSON.stringify(value, null, 2)));
     $('more-rows').hidden = next === null;
     $('more-rows').onclick = () => showRows(name, table, prefix, next);
     return $('details').children.length ? `Rows of ${title}, in the order of their keys.` : `${table ? `Table ${table}` : name} has no ${prefix ? 'such row' : 'rows'}.`;

@@ -1,4 +1,4 @@
-// The button that chooses light or dark colors. The browser keeps the choice.
+// The button that switches between the system's, light and dark colors. The choice is kept in local storage.
 
 import { $, attribute, text } from './dom.js';
 

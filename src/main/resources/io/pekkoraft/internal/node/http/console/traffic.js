@@ -1,4 +1,5 @@
-// The traffic of each entity type, with its trend since the page was opened.
+// Draws the web console's table of the write rate, failure rate and latency of each entity type, with a small chart
+// of the recent write rates.
 
 import { $, el, svg } from './dom.js';
 import { millis, rounded } from './units.js';
@@ -6,7 +7,7 @@ import { millis, rounded } from './units.js';
 const MAX_POINTS = 180;
 const MIN_POINTS = 10;
 
-const trends = new Map(); // type -> rates
+const trends = new Map(); // entity type -> its most recent writes per second, oldest first
 
 export function drawTraffic({ eventStore, traffic }) {
   $('traffic-card').hidden = !eventStore;

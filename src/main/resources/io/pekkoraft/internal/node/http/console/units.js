@@ -1,10 +1,10 @@
-// Numbers with their units.
+// Formats numbers, durations and sizes for display.
 
 import { number } from './dom.js';
 
 export const UNKNOWN = '\u2013';
 
-/** One decimal below 10, none above. */
+/** Formats a number with at most one decimal place if it is below 10, and as an integer otherwise. */
 export const rounded = (value) => number(value >= 10 ? Math.round(value) : Number(value.toFixed(1)));
 
 export const millis = (value) => (value === null ? UNKNOWN : value < 1000 ? `${rounded(value)} ms` : `${rounded(value / 1000)} s`);
@@ -18,7 +18,7 @@ export function bytes(count) {
 /** The time between two ISO timestamps, as in "5 min". */
 export const elapsed = (time, now) => coarse(Date.parse(now) - Date.parse(time));
 
-/** Like `millis`, for a time that may be days. */
+/** Formats a duration in milliseconds. Unlike `millis`, it uses minutes, hours or days for long durations. */
 export const duration = (value) => (value < 60_000 ? millis(value) : coarse(value));
 
 function coarse(milliseconds) {
@@ -30,5 +30,5 @@ function coarse(milliseconds) {
 
 export const age = (time, now) => (Date.parse(now) - Date.parse(time) < 60_000 ? 'just now' : `${elapsed(time, now)} ago`);
 
-/** A number with its noun. */
+/** Formats a count with the singular or plural of a noun, as in "1 node" or "3 nodes". */
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
