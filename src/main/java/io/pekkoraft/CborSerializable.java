@@ -1,11 +1,11 @@
 package io.pekkoraft;
 
 /**
- * Marks commands, queries, events, values that a state machine publishes to its subscribers, rows
- * of views (read models in the event store) and states that Jackson serializes as CBOR.
- * Implementing this interface is the simplest way to make a record serializable. To use another
- * serializer for a type, bind that serializer in {@code pekko.actor.serialization-bindings}
- * instead.
+ * Marks a type that Jackson serializes as CBOR. Use it for commands, queries, events, states, rows
+ * of views (read models in the event store), and the values that a state machine publishes to its
+ * subscribers. Implementing this interface is the simplest way to make a record serializable. To
+ * use another serializer for a type, bind that serializer in {@code
+ * pekko.actor.serialization-bindings} instead.
  *
  * <p>Only the outermost class needs to implement this interface. Its fields may hold records,
  * sealed interfaces, enums, {@code Optional}, collections, maps and PCollections, all without

@@ -77,14 +77,14 @@ public final class CommandContext {
    * below {@code restoredAt()}. The handler should not assume that this right is still valid,
    * because it may have expired or been released in the meantime.
    *
-   * <p>A takeover by a standby cluster (a copy that is kept up to date from the continuous backup)
-   * counts as a restore only if an operator forces it although commands may be missing. A planned
-   * takeover loses no command, and does not change this index.
+   * <p>A planned takeover by a standby cluster (a copy that is kept up to date from the continuous
+   * backup) loses no command, and does not change this index. A takeover that an operator forces
+   * may lose commands, and counts as a restore.
    *
    * <p>A newly created group may also report that it has started over. If it could be replacing an
    * earlier group of the same name, its log starts at a high index instead of 1, so that it does
-   * not repeat the earlier group's indexes. This method then returns that index. A new group starts
-   * at a high index in these cases:
+   * not repeat the earlier group's indexes. This method then returns that high index. A new group
+   * starts at a high index in these cases:
    *
    * <ul>
    *   <li>{@code ClusterRaft} runs the group.

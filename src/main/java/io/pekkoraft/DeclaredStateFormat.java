@@ -50,11 +50,11 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
 
   /**
    * Returns the default snapshot format for {@code machine}. If the declared state type is a
-   * collection, an optional value, an enum or another JDK class, the result is a {@code
-   * DeclaredStateFormat}. For any other state class, the result is {@link
-   * SnapshotFormat#serialized}, which requires a serializer binding. Such a class is deliberately
-   * not serialized by its declared type, because Pekko applies Jackson migrations only to classes
-   * that have a binding.
+   * collection, a map, an array, an optional value, an enum or a JDK class other than {@code
+   * Object}, the result is a {@code DeclaredStateFormat}. For any other state class, the result is
+   * {@link SnapshotFormat#serialized}, which requires a serializer binding. Such a class is
+   * deliberately not serialized by its declared type, because Pekko applies Jackson migrations only
+   * to classes that have a binding.
    */
   static <S> SnapshotFormat<S> of(Serialization serialization, StateMachine<S> machine) {
     var type =

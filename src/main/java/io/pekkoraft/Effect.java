@@ -172,7 +172,8 @@ public final class Effect<Result, State> {
      * <p>If the value cannot be serialized, or if the values of one command together exceed 512
      * KiB, the command still takes effect, but its published values are lost. The subscriptions
      * then fail, and the peer reports the cause in its log output and its status. Each value counts
-     * as its serialized size plus 64 bytes.
+     * as its serialized size plus 64 bytes. If serialization fails for a reason that depends on the
+     * process, such as a missing class, the peer instead stops applying commands.
      *
      * @param value an immutable value that Pekko Serialization supports; must not be null
      */

@@ -165,19 +165,20 @@ public abstract sealed class RaftException extends RuntimeException {
     /** The reason why a command or read was rejected. */
     public enum Reason {
       /**
-       * The command, or the events or state that result from it, exceed {@code
-       * pekko-raft.proposals.max-command-size} or the maximum size of a message between nodes.
+       * The request, or the events or state that result from it, exceed a size limit: {@code
+       * pekko-raft.proposals.max-command-size}, the maximum size of a message between nodes, or the
+       * maximum length of a persistence id or tag.
        */
       TOO_LARGE,
       /**
-       * The command, or an event or state that results from it, cannot be serialized or
+       * The request, or an event or state that results from it, cannot be serialized or
        * deserialized. This reason is also used if the group's log is full because its state cannot
        * be serialized into a snapshot.
        */
       NOT_SERIALIZABLE,
       /**
-       * Some stored data of an entity in the event store is missing, as the message describes.
-       * Other entities are not affected.
+       * Some stored data of an entity or a projection in the event store is missing, as the message
+       * describes. Other entities are not affected.
        */
       RECOVERY_FAILED,
       /**
@@ -285,8 +286,8 @@ public abstract sealed class RaftException extends RuntimeException {
      */
     public enum Reason {
       /**
-       * The peers do not have the values that the subscriber needs next. Either the values were
-       * discarded because the subscriber was too slow or subscribed too late, or they could not be
+       * The peers do not have the values that the subscriber needs next. The subscriber was too
+       * slow or subscribed too late, the peers have restarted, or the values could not be
        * serialized.
        */
       VALUES_DISCARDED,
@@ -298,8 +299,9 @@ public abstract sealed class RaftException extends RuntimeException {
       /** The group has not reached the index after which the subscription should begin. */
       NO_SUCH_INDEX,
       /**
-       * No peer has served the subscription for 30 seconds. The subscriber can resume after the
-       * index of the last notification that it received.
+       * No peer has served the subscription for 30 seconds, or the subscriber's actor system is
+       * terminating. The subscriber can resume after the index of the last notification that it
+       * received.
        */
       UNAVAILABLE,
       /**

@@ -36,9 +36,9 @@ public interface SnapshotFormat<State> {
   /**
    * Checks that {@link #read} can read a snapshot that {@link #write} has written. A peer verifies
    * each snapshot of its own state before it discards the log entries that the snapshot covers. To
-   * detect a faulty format early, a peer also writes and verifies its state in memory, provided
-   * that the state is no larger than 8 MiB. The peer does so when it starts, after its first
-   * command, and then at growing intervals.
+   * detect a faulty format early, a peer also writes and verifies states in memory. It checks the
+   * empty state when it starts. It checks its current state after its first command and then at
+   * growing intervals, provided that this state is no larger than 8 MiB.
    *
    * <p>The default implementation reads the whole state and discards it, which needs as much memory
    * as a restart. Override this method if the state does not fit into memory twice, or if reading a
@@ -107,7 +107,9 @@ public interface SnapshotFormat<State> {
   /**
    * Returns a format that writes the state as one object, using the serializer that Pekko's
    * configuration binds to the state's class. If that serializer uses Jackson, {@link #verify} also
-   * rejects a snapshot that is read back as a different state.
+   * rejects a snapshot that is read back as a different state. If the application has bound the
+   * class to a Jackson serializer itself, instead of implementing {@code CborSerializable}, some
+   * differences in collections only cause a warning.
    */
   static <State> SnapshotFormat<State> serialized(Serialization serialization) {
     return new SnapshotFormat<>() {

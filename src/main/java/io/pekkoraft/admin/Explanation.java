@@ -14,8 +14,8 @@ import org.apache.pekko.annotation.InternalApi;
  * stalled or that the peer has no leader. New versions may add record components.
  *
  * @param status the status of the peer, or empty if the peer did not respond
- * @param problems the problems that were found, with the most severe first, and causes before their
- *     effects. A leader also reports the problems of its followers
+ * @param problems the problems that were found, with the most severe first. A leader also reports
+ *     the problems of its followers
  */
 @ApiMayChange
 public record Explanation(

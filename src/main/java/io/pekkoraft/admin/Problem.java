@@ -268,8 +268,8 @@ public record Problem(
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
 
     /**
-     * The cluster does not write its archive (the continuous backup), because the archive's
-     * location belongs to another cluster or was emptied.
+     * The cluster refuses to write its archive (the continuous backup), for example because the
+     * archive's location belongs to another cluster or was emptied.
      */
     ARCHIVE_REFUSED(Severity.ERROR),
 

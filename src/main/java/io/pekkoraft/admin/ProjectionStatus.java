@@ -69,7 +69,7 @@ public record ProjectionStatus(
     NONE,
     /**
      * It is unknown whether the projection has a gap, because a Raft group of the event store does
-     * not respond.
+     * not respond, or because the event store has no record of the projection yet.
      */
     UNKNOWN,
     /**
@@ -78,8 +78,8 @@ public record ProjectionStatus(
      *
      * <ul>
      *   <li>Events of the projection's source had already been deleted, and the projection was
-     *       allowed to start without them, by {@code RaftProjection.acceptingGap} or by a forced
-     *       rebuild.
+     *       allowed to start without them, by {@code RaftProjection.acceptingGap} or by {@code
+     *       pekko-raft ctl rebuild --force}.
      *   <li>The projection fills a view, and the view may lack events because the offset was moved.
      *       Either the offset was set manually, or the application chose where the projection
      *       starts, with {@code RaftProjection.withInitialOffset}.
@@ -126,7 +126,8 @@ public record ProjectionStatus(
     PAUSED,
     /**
      * The state is unknown, because the Raft group that stores the projection, or a node that may
-     * be running the instance, does not respond.
+     * be running the instance, does not respond. The state can also be unknown while the event
+     * store has no record of the projection yet.
      */
     UNKNOWN,
     /** The instance has failed since it last made progress, and is retrying. */

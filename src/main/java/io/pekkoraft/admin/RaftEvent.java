@@ -529,8 +529,8 @@ public sealed interface RaftEvent {
       /** The leader is transferring leadership. */
       TRANSFERRING_LEADERSHIP,
       /**
-       * A limit is reached, such as the number of pending commands or the memory budget, or the
-       * leader cannot apply a committed entry.
+       * A limit is reached, such as the number of pending commands or {@code
+       * pekko-raft.memory-budget}, or the leader cannot apply a committed entry.
        */
       OVERLOADED,
       /**

@@ -90,9 +90,10 @@ public interface RaftStatus {
   GroupId groupId();
 
   /**
-   * The reason why the peer could not form or join a group with the other peers that it was started
-   * with, and what to do about it. The result is empty if there is no such problem. The text is
-   * meant to follow the peer's name, so it starts with a verb, as in "belongs to group ...".
+   * The reason why the peer has not joined a group yet, or why it disagrees with other peers about
+   * which group it belongs to, and what to do about it. The result is empty if there is no such
+   * problem. The text is meant to follow the peer's name, so it starts with a verb, as in "belongs
+   * to group ...".
    */
   Optional<String> groupProblem();
 
@@ -103,9 +104,9 @@ public interface RaftStatus {
   boolean diskStalled();
 
   /**
-   * A description of the data that the peer has lost and of what the repair requires, in which the
-   * leader sends that data again. The result is empty if the peer has lost nothing or has been
-   * repaired.
+   * A description of the data that the peer has lost, and of what is needed to repair the peer. In
+   * a repair, the leader sends the lost data again. The result is empty if the peer has lost
+   * nothing or has been repaired.
    */
   Optional<String> dataLoss();
 

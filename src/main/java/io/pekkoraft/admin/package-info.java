@@ -2,8 +2,9 @@
  * The value types for monitoring and administration: the status of a peer (a member of a Raft
  * group) and of a projection, monitoring events, problems, and membership changes.
  *
- * <p>{@code RaftGroup.admin()} returns these values for a single Raft group, and {@code RaftStore}
- * returns them for the event store.
+ * <p>Use {@code RaftGroup.admin()} to inspect and administer a single Raft group, and {@code
+ * RaftStore.projections()} for projections. Monitoring events are published on the actor system's
+ * {@code EventStream}.
  */
 @ApiMayChange
 @NullMarked

@@ -455,8 +455,8 @@ public final class RaftAdmin {
   }
 
   /**
-   * Stops all peers that this object or its group has spawned, for {@link RaftGroup#stop}. Repeated
-   * calls return the same future, unless the previous attempt has failed.
+   * Stops all peers that this object or its {@link RaftGroup} has spawned, for {@link
+   * RaftGroup#stop}. Repeated calls return the same future, unless the previous attempt has failed.
    */
   synchronized CompletionStage<Done> stop() {
     if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {

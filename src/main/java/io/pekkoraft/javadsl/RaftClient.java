@@ -227,8 +227,8 @@ public final class RaftClient {
     if (closeResult.compareAndSet(null, newCloseResult)) {
       // Use whenOpen as propose does, so that the close request does not overtake commands that are
       // queued there. whenOpen queues this actor system's commands while a new subscription (see
-      // RaftGroup.subscribe) is reading its start index, so that the subscriber does not miss the
-      // values that the state machine publishes to subscribers while it applies them.
+      // RaftGroup.subscribe) asks the group for its current log index. The subscriber could
+      // otherwise miss the values that these commands publish.
       subscriptions
           .whenOpen(
               group,

@@ -85,8 +85,7 @@ public final class RaftGroup {
   private final Set<LeaderActor> leaderActors;
 
   /**
-   * Creates the handle to a group whose members the application manages itself, as opposed to a
-   * group whose peers the library places on cluster nodes (see {@link #placed}).
+   * Creates the handle to a group that is not a machine group (see {@link #placed}).
    *
    * @param peers the known peers of the group, on all nodes
    * @param ownPeers the peers that {@code guardian}, their parent actor, has spawned in this actor
@@ -138,8 +137,8 @@ public final class RaftGroup {
    *     Names such as {@code events-0} are reserved for the library's own groups
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
-   * @throws IllegalArgumentException if a name or a setting is invalid, or a test shows that the
-   *     machine's empty state cannot be written to a snapshot and read back
+   * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's empty
+   *     state cannot be written to a snapshot and read back
    * @throws IllegalStateException if one of the peers is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal, in which the peers store their Raft state,
@@ -181,8 +180,8 @@ public final class RaftGroup {
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founding members or belongs to another node, the actor system has no remoting, the data
-   *     directory (where this node stores its data) belongs to another peer of the group, or a test
-   *     shows that the machine's empty state cannot be written to a snapshot and read back
+   *     directory (where this node stores its data) belongs to another peer of the group, or the
+   *     machine's empty state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal, in which the peer stores its Raft state,
@@ -218,8 +217,8 @@ public final class RaftGroup {
    * @param nodes the node address of each peer of the group, including {@code self}
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing
    *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or a test shows that the machine's empty
-   *     state cannot be written to a snapshot and read back
+   *     directory belongs to another peer of the group, or the machine's empty state cannot be
+   *     written to a snapshot and read back
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal cannot be opened
@@ -397,9 +396,10 @@ public final class RaftGroup {
   }
 
   /**
-   * Returns the application's handle to a machine group, which is a group whose peers the library
-   * places on cluster nodes (see {@code ClusterRaft}). {@code InternalGroups} calls this private
-   * method through a method handle, on behalf of the library's other packages.
+   * Returns the application's handle to a machine group, which is a group that {@code ClusterRaft}
+   * runs for a state machine of the application. The library places the peers of such a group on
+   * cluster nodes. {@code InternalGroups} calls this private method through a method handle, on
+   * behalf of the library's other packages.
    *
    * @param whyClosed returns the reason why requests to the group must be rejected now, or empty if
    *     they are allowed. It is called for each request

@@ -78,8 +78,8 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
      * Handles the reply to a command, or its failure.
      *
      * @param failure the cause of the failure, or null if the command has succeeded
-     * @param sentAt the time at which the command was passed to the {@code RaftClient}, in
-     *     nanoseconds of the monotonic clock
+     * @param sentAt the time at which the command was passed to the {@code RaftClient}, or the
+     *     current time if the command was never sent, in nanoseconds of the monotonic clock
      */
     void handle(@Nullable Object reply, @Nullable Throwable failure, long sentAt);
   }

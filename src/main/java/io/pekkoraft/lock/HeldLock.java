@@ -47,7 +47,9 @@ public final class HeldLock {
 
   /**
    * Returns the fencing token, which is the Raft log index at which the lock was granted. The token
-   * is higher than the token of every earlier grant.
+   * is higher than the token of every earlier grant. If the Raft group that stores the locks has
+   * been restored, recovered from a lost quorum or created again, this guarantee may depend on a
+   * correct wall clock.
    *
    * <p>Send the token with each write to the protected resource, and let the resource reject a
    * token that is lower than the highest token it has seen. Only this check stops a former holder

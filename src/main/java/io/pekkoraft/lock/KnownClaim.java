@@ -16,8 +16,8 @@ import io.pekkoraft.lock.LockProtocol.Status;
  *
  * @param latest the report with the highest log index
  * @param renewedAt the time at which the last confirmed renewal was sent, or at which the claim was
- *     created. The group starts to count the time to live only when it applies the request, which
- *     is after this time
+ *     created. The group starts to count the time to live only later, after the request has reached
+ *     its leader
  */
 record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
   /** Returns the state of a claim whose first request has not been sent yet. */

@@ -12,7 +12,7 @@ import org.apache.pekko.Done;
  *
  * <p>A <em>claim</em> is one caller's request for a lock. It either waits in the lock's queue or
  * holds the lock. The id of a claim is unique among all locks and clients, so repeating a command
- * is harmless.
+ * cannot put a claim in the queue twice.
  *
  * <p>Do not rename these records, because their class names are stored in the Raft log.
  */

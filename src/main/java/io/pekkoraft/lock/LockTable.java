@@ -11,8 +11,10 @@ import scala.collection.immutable.HashMap;
  * <p>Do not rename this record, because snapshots store its class name.
  *
  * @param locks the locks that have a holder or a waiter, by name
- * @param restoredAt the log index of the latest restore from a backup that this table has taken
- *     into account, or {@link #UNUSED} before the first command
+ * @param restoredAt the log index of the latest restore that this table has taken into account, or
+ *     {@link #UNUSED} before the first command. A restore is anything that {@code
+ *     CommandContext.restoredAt()} reports, such as a restore from a backup or a recovery from a
+ *     lost quorum
  * @param open true if locks may be granted. It is false for a while after a restore, until the
  *     locks that were granted before the restore have expired
  */

@@ -6,14 +6,14 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * The time to live of a lock, and the client's renewal interval and validity period, which are
- * derived from it. The time to live is how long the Raft group keeps a <em>claim</em> (a holder's
- * or a waiter's request for the lock) that is not renewed.
+ * The time to live of a lock, and two values that are derived from it: how often a client renews
+ * the lock, and how long it may rely on the lock. The time to live is how long the Raft group keeps
+ * a <em>claim</em> (a holder's or a waiter's request for the lock) that is not renewed.
  *
  * <p>A holder must stop relying on its lock before the group grants it to another caller. The group
- * starts its timer after the client has sent its request. A client that measures from just before
- * the request therefore gives up first, provided that it allows for its own clock being slow and
- * the group's clock being fast (Gray and Cheriton, "Leases", 1989).
+ * starts to count the time to live after the client has sent its request. A client that starts to
+ * count just before it sends the request therefore gives up first, provided that it allows for its
+ * own clock being slow and the group's clock being fast (Gray and Cheriton, "Leases", 1989).
  *
  * <p>For example, with a time to live of 15 s and a drift of 5%, a holder renews every 3 s, and
  * gives up 12.2 s after it sent its last confirmed renewal. It then has about 1.4 s or more to stop

@@ -59,7 +59,7 @@ public final class View<R> {
    * Declares a view with one unnamed table, which has string keys and no secondary index.
    *
    * @param name the name of the view, which consists of 1 to 128 ASCII letters, digits, dots,
-   *     hyphens or underscores
+   *     hyphens or underscores, and is neither {@code .} nor {@code ..}
    * @throws IllegalArgumentException if the name is invalid
    */
   public static <R> View<R> of(String name, Class<R> rowType) {
@@ -132,9 +132,9 @@ public final class View<R> {
    * new fields. The instance continues when its node runs the newer release. An instance with an
    * older version also does not take part in a rebuild of the view. Readers ignore the version.
    *
-   * <p>A projection fails to start if its tables or their fields differ from those of another
-   * release with the same version. This check cannot detect a change inside an {@code Object}, a
-   * map or a JSON tree, or a change that is made only in a serializer.
+   * <p>A projection fails to start if it declares the same version as the newest release that has
+   * run, but different tables or fields. This check cannot detect a change inside an {@code
+   * Object}, a map or a JSON tree, or a change that is made only in a serializer.
    *
    * @throws IllegalArgumentException if the version is less than 1
    */

@@ -14,7 +14,7 @@ public record ViewRow<R>(ViewKey compoundKey, R value) {
   }
 
   /**
-   * Returns the key of the row, for a table whose keys are strings.
+   * Returns the key of the row as a string.
    *
    * @throws IllegalStateException if the key is not a single string. Use {@link #compoundKey} for
    *     such a key

@@ -284,7 +284,7 @@ public sealed interface ClientMessage extends RaftMessage {
    *
    * @param index the log index of the command
    * @param replyTo receives the position of the log entry that skips the command, when this entry
-   *     is committed
+   *     is committed and the leader has applied it
    */
   record SkipEntry(LogIndex index, ActorRef<StatusReply<LogPosition>> replyTo)
       implements Request<LogPosition> {

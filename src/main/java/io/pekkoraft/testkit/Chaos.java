@@ -243,8 +243,8 @@ public final class Chaos {
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
       cluster.runFor(Duration.ofNanos(1 + random.nextLong(2 * faultInterval.toNanos())));
-      // Request a status and ignore it. The simulation checks each status that a peer reports, for
-      // example that its term and commit index have not decreased.
+      // Request a status and ignore the result. The call itself checks that the peer's term, commit
+      // index and applied index have not decreased.
       cluster.status(randomPeer());
       for (var fault : Fault.values()) {
         if (random.nextDouble() < probabilities.get(fault)) {

@@ -91,8 +91,9 @@ final class Clients {
 
   /**
    * Checks that the peer holds no more unanswered requests than {@code proposals.max-pending} and
-   * {@code reads.max-pending} allow together. The check is skipped while requests may still wait in
-   * the mailbox of a paused or busy peer.
+   * {@code reads.max-pending} allow together. The check is skipped while the simulation is holding
+   * back tasks of the peer's {@link Node}, because requests may then still be in the peer's
+   * mailbox.
    */
   private void requirePendingWithinLimit(Node node) {
     var settings = shared.settings();

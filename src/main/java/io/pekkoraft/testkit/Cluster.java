@@ -39,8 +39,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * A simulated Raft group, which {@link Simulation#run} passes to a test. The test uses this class
- * to send requests, inject faults, advance time, and inspect the peers (the members of the group).
- * Each peer runs in its own simulated process, with its own simulated disk.
+ * to send requests, inject faults, advance time, and inspect the peers (the Raft servers). Each
+ * peer runs in its own simulated process, with its own simulated disk.
  *
  * <p>All times are virtual: time advances only in methods such as {@link #runFor} and {@link
  * #await}. A method that injects a fault or sends a request throws an {@link
@@ -267,9 +267,9 @@ public final class Cluster {
   }
 
   /**
-   * Lets the run continue when the state machine publishes a value to its subscribers, or starts a
-   * timer (which has a command applied later), and that value or command cannot be serialized. A
-   * test can then check how the peers handle this.
+   * Lets the run continue when the state machine publishes a value to its subscribers or schedules
+   * a command for later, and that value or command cannot be serialized. A test can then check how
+   * the peers handle this.
    */
   void tolerateUnserializableEffects() {
     oracles.tolerateUnserializableEffects();
@@ -320,12 +320,18 @@ public final class Cluster {
 
   // Network and disks.
 
-  /** Cuts all network links from and to a peer. */
+  /**
+   * Cuts the network links between a peer and all other peers, in both directions. Clients can
+   * still reach the peer.
+   */
   public void isolate(PeerId id) {
     network.isolate(id);
   }
 
-  /** Restores all network links from and to a peer, except the links to other isolated peers. */
+  /**
+   * Restores the network links between a peer and the other peers, except the links to peers that
+   * are isolated.
+   */
   public void heal(PeerId id) {
     network.heal(id);
   }
@@ -415,8 +421,9 @@ public final class Cluster {
   }
 
   /**
-   * Reconnects and resumes all subscribers, and waits until each subscriber has received all
-   * published values, has failed, or has crashed.
+   * Calls {@link SimulatedSubscriber#reconnect} and {@link SimulatedSubscriber#resume} on all
+   * subscribers, and waits until each subscriber has received all published values, has failed, or
+   * has crashed.
    */
   void awaitSubscribers() {
     subscribers.forEach(SimulatedSubscriber::reconnect);
@@ -458,7 +465,7 @@ public final class Cluster {
 
   /**
    * Returns the number of requests that were sent to a peer with {@link #propose} or {@link #read}
-   * and that the peer has not answered.
+   * since its last start and that the peer has not answered. Returns 0 if the peer is stopped.
    */
   public int pending(PeerId id) {
     return clients.pending(network.requirePeer(id));
@@ -555,7 +562,7 @@ public final class Cluster {
         .max((a, b) -> a.term().compareTo(b.term()));
   }
 
-  /** Returns the highest term among the running peers. */
+  /** Returns the highest term among the peers that report their {@link #status}. */
   Term newestTerm() {
     return running().stream()
         .flatMap(id -> status(id).stream())
@@ -685,7 +692,7 @@ public final class Cluster {
                     == 1);
   }
 
-  /** Returns the time on the wall clock that is furthest behind among the peers. */
+  /** Returns the time on the wall clock that is furthest behind among the running peers. */
   Instant earliestWallClock() {
     return processes.earliestWallClock();
   }

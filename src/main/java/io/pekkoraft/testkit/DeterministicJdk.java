@@ -34,9 +34,9 @@ final class DeterministicJdk {
   }
 
   /**
-   * Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated node
-   * submits runs on that node, in the simulation's event loop. All other tasks still run on the
-   * original pool.
+   * Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated process
+   * (a {@link Node}) submits runs in that process, in the event loop of the {@link World}. All
+   * other tasks still run on the original pool.
    */
   private static void routeAsyncPool() {
     // Initialize CompletableFuture before its static field is read.

@@ -46,8 +46,8 @@ import org.apache.pekko.serialization.SerializationExtension;
  *
  * {@link #record} writes two files for each sample. The first contains the command in the format of
  * the log. The second contains the state after that command in the format of a snapshot. If the
- * command starts or cancels timers, which have a command applied later, or publishes values to
- * subscribers ({@code thenPublish}), a third file lists these effects.
+ * command starts or cancels timers, or publishes values to subscribers ({@code thenPublish}), a
+ * third file lists these effects. A timer is a command that the state machine schedules for later.
  *
  * <p>A state machine's {@linkplain StateMachine#version() version} numbers the revisions of its
  * command handling. The command handler reads the version to apply from {@link

@@ -186,16 +186,16 @@ public final class Network {
   }
 
   /**
-   * Returns the number of messages that the peers have sent to each other, including messages that
-   * were lost.
+   * Returns the number of Raft messages that the peers have sent to each other, including messages
+   * that were lost.
    */
   public long messages() {
     return messages;
   }
 
   /**
-   * Returns the total serialized size, in bytes, of the messages that the peers have sent to each
-   * other, including messages that were lost.
+   * Returns the total serialized size, in bytes, of the Raft messages that the peers have sent to
+   * each other, including messages that were lost.
    */
   public long bytes() {
     return bytes;
@@ -224,8 +224,8 @@ public final class Network {
 
   /**
    * Makes the network unreliable from now on: it delays half of the replies to append, vote,
-   * pre-vote and read index requests. It also loses 2% of all messages, including those of separate
-   * client processes, and duplicates 20% of the messages between peers.
+   * pre-vote and read index requests. It also loses 2% of all messages that it carries, and
+   * duplicates 20% of the Raft messages between peers.
    *
    * @param maxDelay the maximum additional delay of a reply
    */

@@ -19,8 +19,8 @@ import scala.concurrent.ExecutionContext;
  * creates a new {@code Node}.
  *
  * <p>All code of a node runs as <em>tasks</em>, such as one run of an actor's mailbox, in the event
- * loop of the {@link World}. A task that cannot run because the node is paused or busy is
- * <em>parked</em>, and is resubmitted later.
+ * loop of the {@link World}. A task that cannot run because the node is paused ({@link
+ * #pauseUntil}) or busy ({@link #keepBusyUntil}) is <em>parked</em>, and is resubmitted later.
  *
  * <p><em>Virtual time</em> is the true time of the simulation. Each node has its own monotonic
  * clock, which can drift from virtual time, and its own wall clock, which can be skewed.

@@ -21,8 +21,8 @@ final class NodeExecutor extends ExecutorServiceConfigurator {
   private final boolean isBlocking;
 
   /**
-   * Creates the executor for the node that is currently starting. Pekko calls this constructor by
-   * reflection.
+   * Creates the executor for the node whose code is currently running. Pekko calls this constructor
+   * by reflection.
    */
   public NodeExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);

@@ -11,12 +11,13 @@ import java.util.TreeMap;
 
 /**
  * Checks that each simulated subscriber receives every published value exactly once and in order,
- * or else fails with a justified error. It is one of the {@link Oracles}, the checkers that observe
- * a simulated run and fail it when a rule is violated.
+ * unless its subscription fails with a justified error. This class is one of the {@link Oracles},
+ * the checkers that observe a simulated run and fail it when a rule is violated.
  *
  * <p>A command handler can publish values, and the values of one command form a
  * <em>notification</em>. This oracle takes the expected notifications directly from the command
- * handlers, so that it does not depend on the peers' notification buffers, which are under test.
+ * handlers, so that it does not depend on the copies that the peers keep for subscribers, which are
+ * under test.
  */
 final class NotificationOracle {
   private final Oracles.Violations violations;

@@ -8,8 +8,8 @@ import org.apache.pekko.stream.SystemMaterializer;
 /**
  * The simulated process of a peer, as seen by application code that runs in the same process.
  * {@link Cluster#runInEachProcess} passes a new instance to the application each time a process
- * starts. A test can use it to run code next to each peer, such as a subscription, and to expose
- * that code to the same crashes and network faults as the peer.
+ * starts. A test can use the instance to run code next to each peer, and to expose that code to the
+ * same crashes and network faults as the peer.
  *
  * <p>Only the test's thread may use this class.
  */
@@ -63,9 +63,9 @@ public final class PeerProcess {
   }
 
   /**
-   * Initializes Pekko Streams in this process, so that the process can run streams such as a
-   * subscription. Call this method when the application starts, because the first use of streams
-   * blocks, and a simulated actor must not block.
+   * Initializes Pekko Streams in this process, so that the process can run streams. Call this
+   * method when the application starts, because the first use of streams blocks, and a simulated
+   * actor must not block.
    */
   public void startStreams() {
     shared.world().boot(node, () -> SystemMaterializer.get(node.system()));

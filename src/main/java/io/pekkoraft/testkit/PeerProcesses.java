@@ -267,9 +267,9 @@ final class PeerProcesses {
 
   /**
    * Marks each process that has had a failed disk write, so that the process is restarted if its
-   * peer actor stops later. A peer stops itself after a failed write, but a paused or busy process
-   * may notice the failure long after the disk has recovered. Without the mark, that process would
-   * stay down although all faults have been cleared.
+   * peer actor stops later. A peer stops itself after a failed write, but may notice the failure
+   * long after the disk has recovered, for example because its process is paused. Without the mark,
+   * that process would stay down after {@link Cluster#recover} has returned.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()

@@ -11,10 +11,10 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Converts the timer changes and published values of an effect to text, which {@link Evolution}
- * records and later compares with the effect that a newer release computes. A timer is a command
- * that the state machine schedules for later, and a published value is a value that it sends to its
- * subscribers.
+ * Converts the timer changes and published values of an {@link Effect} to text, which {@link
+ * Evolution} records and later compares with the effect that a newer release computes. A timer is a
+ * command that the state machine schedules for later, and a published value is a value that the
+ * state machine sends to its subscribers.
  *
  * <p>Each timer change and published value is one line. The line starts with the kind ({@code
  * start}, {@code start-at}, {@code cancel} or {@code publish}), followed by the arguments. Except

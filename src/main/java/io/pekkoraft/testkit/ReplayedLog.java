@@ -98,8 +98,8 @@ final class ReplayedLog {
       states.put(step.index(), effect.newState().orElse(before));
       steps.add(step);
     } catch (Exception | AssertionError e) {
-      // Ignore the failure. The command succeeded on a peer, so the handler is not deterministic,
-      // which StateOracle reports in more detail.
+      // Ignore the failure. The command succeeded on a peer, so the handler is not deterministic.
+      // StateOracle checks for that separately, by comparing the states of the peers.
     } catch (StackOverflowError e) {
       // Retry, because some tests use handlers that throw this error at random, to simulate a
       // failure of a single JVM. A peer has already applied the command, so a retry can succeed.

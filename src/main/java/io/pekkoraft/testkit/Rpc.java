@@ -78,7 +78,8 @@ public sealed interface Rpc {
    * The reply of a follower that has rejected an {@link AppendEntries} request, for example because
    * its log does not contain the preceding entry or because it has seen a newer term.
    *
-   * @param prevLogIndex the {@code prevLogIndex} of the rejected request
+   * @param prevLogIndex the {@code prevLogIndex} of the rejected request. If the follower has no
+   *     memory left for the entries, this index and the index of {@code hint} are 0
    * @param hint the position of the last entry in the follower's log that may match the leader's
    *     log. The leader uses the hint to choose where to retry
    */
@@ -140,10 +141,10 @@ public sealed interface Rpc {
 
     /**
      * Returns the command in this entry. The result is empty for the entries that the library
-     * appends for its own purposes, such as a new leader's no-op (§8) and the entries for client
-     * sessions, timers, state machine versions and membership. It is also empty for a command that
-     * a client sent in a session, because such a command is stored in a different kind of entry,
-     * which the test kit does not decode.
+     * appends for its own purposes, such as a new leader's no-op (§8), a membership change, or an
+     * entry that {@linkplain #firedTimer fires a timer}. It is also empty for a command that a
+     * client sent in a session (Ongaro's thesis, §6.3), because such a command is stored in a
+     * different kind of entry, which the test kit does not decode.
      */
     public Optional<Command<?>> command() {
       return command;

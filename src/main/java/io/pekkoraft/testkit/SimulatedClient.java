@@ -66,10 +66,7 @@ public final class SimulatedClient {
   private boolean dropsReplies;
   private boolean dropsRequests;
 
-  /**
-   * The parts of a simulation that all simulated clients, subscribers and application processes
-   * share.
-   */
+  /** The parts of a simulation that its simulated clients and other simulated processes share. */
   record Shared(
       World world,
       Trace trace,

@@ -33,11 +33,12 @@ import org.apache.pekko.serialization.SerializationExtension;
  * using the production code behind {@link io.pekkoraft.javadsl.RaftGroup#subscribe}. The values of
  * one command form a <em>notification</em>. Create a subscriber with {@code Cluster.subscribe}.
  *
- * <p>The run fails if the subscriber misses a value without receiving an error, or receives a value
- * twice or out of order. It also fails if a subscriber that has neither failed nor crashed has not
- * received all values by the end of the run. Only the test's thread may use this class.
+ * <p>The simulation fails if the subscriber misses a value without receiving an error, or receives
+ * a value twice or out of order. It also fails if a subscriber that has neither failed nor crashed
+ * has not received all values by the end of the simulation. Only the test's thread may use this
+ * class.
  *
- * @param <T> the type of the values that the subscriber selects
+ * @param <T> the type of the values that the subscriber keeps. Values of other types are left out
  */
 public final class SimulatedSubscriber<T> {
   private final SimulatedClient.Shared shared;

@@ -6,9 +6,9 @@ import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
 
 /**
  * Checks that a state machine's state survives a round trip through a snapshot: the state is
- * serialized, read back and compared with the original. The test kit and the simulator run this
- * check as the state changes, so that a test finds a serialization bug even if it never takes a
- * snapshot.
+ * serialized and passed to {@link SnapshotFormat#verify}, which reads it back and may compare it
+ * with the original. The test kit and the simulator run this check as the state changes, so that a
+ * test finds a serialization bug even if it never takes a snapshot.
  *
  * <p>A state smaller than 4 KiB is checked after every change. For a larger state, one change is
  * skipped for every 4 KiB of its serialized size, so that a long test does not take quadratic time.

@@ -14,14 +14,15 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the timers of a state machine during a simulation: each timer must fire exactly once, and
- * never early, unless it is canceled or restarted, or an operator skips its log entry. A timer is a
- * named command that the state machine has scheduled, either after a delay or at an instant.
+ * Checks the timers of a state machine during a simulation. A timer is a named command that the
+ * state machine has scheduled, either after a delay or at an instant. A timer must never fire
+ * early. It must fire exactly once, unless it is canceled or restarted, or an operator skips the
+ * log entry through which it would fire.
  *
- * <p>This oracle (a check that runs alongside the simulation) learns about timers from the effects
- * that the command handler returns. It measures delays in the simulator's virtual time, because the
- * clocks of the peers may drift or jump. A timer that is set to an instant counts as early if no
- * peer's wall clock has reached that instant.
+ * <p>This oracle (a check that runs alongside the simulation) learns about timers from the {@link
+ * Effect}s that the command handler returns. It measures delays in the simulator's virtual time,
+ * because the clocks of the peers may drift or jump. A timer that is set to an instant counts as
+ * early if no peer's wall clock has reached that instant.
  */
 final class TimerOracle {
   private final Oracles.Violations violations;

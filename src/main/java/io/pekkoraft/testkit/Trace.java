@@ -76,7 +76,7 @@ final class Trace {
   }
 
   /**
-   * Removes the numeric suffix from the actor names that are known to contain a counter. These
+   * Cuts off an actor name at its first hyphen if the name is known to contain a counter. These
    * counters are global to the JVM, so they would give two runs with the same seed different
    * hashes.
    */

@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * Fails a simulation or a test whose thread hangs. A simulation has only one thread, so a handler
- * that waits for a latch or loops forever would otherwise block the test without reporting the
- * seed.
+ * Fails a {@link Simulation} or a test whose thread hangs. A simulation has only one thread, so
+ * code that waits for a latch or loops forever would otherwise block the test without reporting the
+ * simulation's random seed.
  *
  * <p>The watchdog does not measure wall-clock time, because a thread with a low priority may not be
  * scheduled for minutes. Instead, it adds up the processor time that the thread uses and the time

@@ -202,7 +202,8 @@ final class World {
 
     /**
      * Runs the action of a periodic timer, and schedules the next repetition. The timer uses a
-     * fixed delay rather than a fixed rate, so it fires only once after its node has been paused.
+     * fixed delay rather than a fixed rate, so it does not make up for the repetitions that it
+     * missed while its node was paused.
      */
     private void repeat() {
       action.run();
@@ -372,8 +373,8 @@ final class World {
   }
 
   /**
-   * Runs {@code body}, which starts the node. Whenever {@code body} waits for a Scala future, the
-   * queued tasks are run.
+   * Runs {@code body}, which is startup code of the node. Whenever {@code body} waits for a Scala
+   * future, the queued tasks are run.
    */
   void boot(Node node, Runnable body) {
     try {

@@ -64,8 +64,9 @@ public interface ArchiveStatus {
    *
    * <ul>
    *   <li>An object in the archive was corrupt, or some points in time can no longer be restored.
-   *       This is reported for up to a day.
-   *   <li>The newest times cannot be restored, because a clock has jumped.
+   *       This is normally reported for up to a day.
+   *   <li>The newest times cannot be restored, because a clock has jumped or the nodes' clocks
+   *       disagree.
    *   <li>The verification of the archive, or the deletion of its old data, is overdue.
    * </ul>
    */

@@ -4,9 +4,10 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indicates that a backup could not be created, verified or restored. The failed operation leaves
- * no files behind, except that a restore from the archive (the continuous backup) keeps the files
- * that it needs to resume.
+ * Indicates that a backup could not be created, verified or restored. The failed operation normally
+ * leaves no files behind. A restore keeps its files, so that it can be resumed, in two cases: if it
+ * may already have completed one of the target directories, or if it reads from the archive (the
+ * continuous backup) and the failure may be temporary.
  */
 @ApiMayChange
 public final class BackupException extends RuntimeException {

@@ -18,6 +18,10 @@ public interface BackupInfo {
   /**
    * The time at which the backup started. The backup contains every write that was acknowledged
    * before this time.
+   *
+   * <p>In the result of a restore from the archive (the continuous backup), this is instead the
+   * time to which the event store was restored. The state of a machine group may then be older; see
+   * {@link RestoreResult#machineGroups}.
    */
   Instant time();
 

@@ -18,6 +18,8 @@ public interface RestoreDrill {
   /** The time at which the drill finished. */
   Instant time();
 
-  /** A description of the damage that the drill found, or empty if the drill passed. */
+  /**
+   * The reason why the drill failed, such as damage to the archive, or empty if the drill passed.
+   */
   Optional<String> failure();
 }

@@ -48,10 +48,10 @@ public interface RestoreResult {
 
   /**
    * The time of the restored state of each machine group (a Raft group that {@code ClusterRaft}
-   * runs), by group name. The archive (the continuous backup) stores only periodic snapshots of a
-   * machine group. After a restore from the archive, this time may therefore be earlier than the
-   * time to which the event store was restored, by up to {@code
-   * pekko-raft.archive.machine-interval}, or by more if the group was unavailable.
+   * runs), by group name. The archive (the continuous backup) stores only snapshots of a machine
+   * group. After a restore from the archive, this time may therefore be earlier than the time to
+   * which the event store was restored. The setting {@code pekko-raft.archive.machine-interval}
+   * determines how often the archive receives a snapshot of a group whose state has changed.
    */
   Map<String, Instant> machineGroups();
 

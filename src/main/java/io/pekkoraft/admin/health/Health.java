@@ -79,9 +79,10 @@ public class Health implements Extension {
    *   <li>Each {@linkplain #require condition} is met.
    * </ul>
    *
-   * The event store consists of several Raft groups, and one group without a quorum should not make
-   * all nodes unready. A node therefore stays ready if it reaches a quorum of at least one of these
-   * groups, and also a majority of all nodes that hold replicas of the event store.
+   * The event store, which holds the data of Pekko Persistence, consists of several Raft groups,
+   * and one group without a quorum should not make all nodes unready. A node therefore stays ready
+   * if it reaches a quorum of at least one of these groups, and also a majority of all nodes that
+   * hold replicas of the event store.
    *
    * <p>A node with a new, empty data directory ({@code pekko-raft.data-dir}) may replace a node
    * whose replicas were lost. Some groups then lack a replica, and stopping another node could cost
@@ -114,8 +115,7 @@ public class Health implements Extension {
    * Asks the peers on this node for their problems. The result omits a group that runs one of the
    * application's state machines through {@code ClusterRaft} in two cases: while the group is being
    * bootstrapped, and while the application has registered the state machine on too few nodes for a
-   * quorum. Such a group waits on all nodes at once, so including it would make all nodes fail the
-   * check.
+   * quorum. Including such a group would make all of its nodes fail the check at the same time.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
@@ -147,8 +147,8 @@ public class Health implements Extension {
   }
 
   /**
-   * Returns true if the peer's replica is being moved to or from this node, and the peer is
-   * currently not a voter.
+   * Returns true if the peer is currently not a voter, and its replica is being moved to or from
+   * this node or has already been moved away.
    */
   private boolean isInTransit(Explanation peer) {
     return peer.status().filter(RaftStatus::isVoter).isEmpty()

@@ -14,17 +14,17 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * Provides the HTTP routes for operating a node: the web console ({@code /console}), the admin
  * routes that the command {@code pekko-raft ctl} uses ({@code /raft}), the health checks ({@code
- * /health}) and the metrics ({@code /metrics}). The routes cover the event store and all Raft
- * groups of the node, including groups that start later.
+ * /health}) and the metrics ({@code /metrics}). The routes cover the event store (the replicated
+ * journal) and all Raft groups of the node, including groups that start later.
  *
  * <pre>{@code
  * RaftManagement.bind(system, "127.0.0.1", 8558); // a server of its own
  * var routes = concat(shopRoutes, pathPrefix("ops", () -> RaftManagement.route(system)));
  * }</pre>
  *
- * <p>Most applications do not need to call this class. The setting {@code pekko-raft.http.port}
- * starts a server together with the actor system, and Pekko Management serves the routes under
- * {@code /pekko-raft}.
+ * Most applications do not need to call this class. The setting {@code pekko-raft.http.port} starts
+ * a server together with the actor system, and Pekko Management serves the routes under {@code
+ * /pekko-raft}.
  */
 @ApiMayChange
 public final class RaftManagement {
@@ -39,7 +39,8 @@ public final class RaftManagement {
    * @return a stage that completes with the server binding, or fails if the server cannot listen on
    *     the address
    * @throws IllegalArgumentException if a setting is invalid, or if other machines can reach {@code
-   *     host} and no admin token is configured in {@code pekko-raft.http}
+   *     host} and no admin token (the secret that admin requests must present) is configured in
+   *     {@code pekko-raft.http}
    */
   public static CompletionStage<ServerBinding> bind(ActorSystem<?> system, String host, int port) {
     return bind(system, host, port, Console.redirectFromRoot(), NodeRoutes.MAX_BODY_BYTES);
@@ -52,7 +53,7 @@ public final class RaftManagement {
    * (RFC 9457).
    *
    * @param maxBodyBytes the maximum size of a request body. A request with a larger body is
-   *     rejected with status 413
+   *     rejected with status 413. The route {@code /raft/archive/undelete} has its own limit
    */
   public static CompletionStage<ServerBinding> bind(
       ActorSystem<?> system, String host, int port, Route application, long maxBodyBytes) {

@@ -71,8 +71,8 @@ public final class ClusterRaft implements Extension {
    *     requests to change the membership or to start or stop peers, and {@link RaftGroup#stop}
    *     does nothing
    * @throws IllegalArgumentException if the name is invalid or belongs to a group that the
-   *     application has spawned itself, or if a trial snapshot of the state machine's empty state
-   *     cannot be written and read back
+   *     application has spawned itself, or if this is a storing node and a trial snapshot of the
+   *     state machine's empty state cannot be written and read back
    * @throws IllegalStateException if this node has already initialized the name, or if its
    *     configuration includes none of {@code pekko-raft-cluster}, {@code pekko-raft} and {@code
    *     pekko-raft-persistence}
@@ -101,10 +101,10 @@ public final class ClusterRaft implements Extension {
    * group.
    *
    * @return a stage that completes when the deletion has been stored, with true if the group
-   *     existed. If a running node has initialized the state machine, the stage fails with an
-   *     {@link IllegalArgumentException} and nothing is changed. It fails with a {@link
-   *     io.pekkoraft.RaftException} if the placement group, the Raft group that records where the
-   *     replicas are, has no quorum
+   *     existed. If this node or another reachable node has initialized the state machine, the
+   *     stage fails with an {@link IllegalArgumentException} and nothing is changed. It fails with
+   *     a {@link io.pekkoraft.RaftException} if the placement group, the Raft group that records
+   *     where the replicas are, has no quorum
    * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public CompletionStage<Boolean> delete(String name) {

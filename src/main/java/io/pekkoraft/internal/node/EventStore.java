@@ -71,7 +71,7 @@ public final class EventStore {
   private final DurableWriteGate durableGate;
 
   /**
-   * The settings of the event store. They are read and validated before any file is opened.
+   * The settings of the event store. They are read and validated before the databases are opened.
    *
    * @param archive the settings of the archive (the cluster's continuous backup), or empty if the
    *     archive is off

@@ -22,8 +22,8 @@ final class JournalSettingsCheck {
   private static final String ARCHIVE = "pekko-raft.archive.location";
 
   /**
-   * The settings that only the journal's event store reads. They cause a warning instead of an
-   * error, because ignoring them loses no data.
+   * The settings of the replicated journal that cause a warning instead of an error, because
+   * ignoring them loses no data.
    */
   private static final List<String> UNUSED =
       List.of(

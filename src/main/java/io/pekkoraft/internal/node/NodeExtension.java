@@ -16,10 +16,10 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * Starts the {@link Node}, which runs this library's services in an actor system, together with
- * that actor system. Whether a node is needed depends on which of the library's configuration files
- * the application includes (see {@link IncludedConfigs}). {@code reference.conf} lists this class
- * as a library extension, so every actor system loads it.
+ * Starts the {@link Node}, which runs this library's services, when the actor system starts.
+ * Whether a node is needed depends on which of the library's configuration files the application
+ * includes (see {@link IncludedConfigs}). {@code reference.conf} lists this class as a library
+ * extension, so every actor system loads it.
  *
  * <p>Starting the node on first use would not be enough. A node must run its replicas (the members
  * of Raft groups that the library has placed on it) even if no persistent actor runs on it. In
@@ -76,9 +76,10 @@ public final class NodeExtension extends ExtensionId<Extension> {
   }
 
   /**
-   * Waits up to 30 seconds for a node with a temporary data directory, as tests use, to become
-   * ready, if the node runs alone. Without this wait, tests could fail, because the first election
-   * can take longer than the 3 seconds for which Pekko's test kit waits for a reply.
+   * Waits up to 30 seconds for the node to become ready, if it runs alone. This method is called
+   * only for a node with a temporary data directory, which is typical of tests. Without the wait,
+   * tests could fail, because the first election can take longer than the 3 seconds for which
+   * Pekko's test kit waits for a reply.
    *
    * <p>A node runs alone if it does not use Pekko Cluster, or if it has no seed nodes and only one
    * replica per group. In the second case, this method first makes the node form a cluster of its

@@ -4,10 +4,11 @@
  * replicated storage for Pekko Persistence, and consists of one or more Raft groups.
  *
  * <p>Each subpackage uses only the subpackages that precede it in this list: {@code state} (the
- * stored values and the requests), {@code rules} (how a group's writer, the actor that validates
- * requests on the leader, handles each request), {@code protocol} (the requests between nodes),
- * {@code view} (reading and changing rows and offsets), and finally {@code runtime} (running a
- * projection instance) and {@code admin} (status and inspection).
+ * stored state of a projection, and the requests that read and change it), {@code rules} (how a
+ * group's writer, the actor that validates requests on the leader, handles each request), {@code
+ * protocol} (how the requests are sent between nodes), {@code view} (reading and changing rows and
+ * offsets), and finally {@code runtime} (running a projection instance) and {@code admin} (status
+ * and inspection).
  *
  * <p>The event store does not depend on this layer. Instead, a node passes two interfaces to the
  * store: {@link io.pekkoraft.internal.store.schema.ProjectionDecider} for the writers, and {@link
@@ -18,8 +19,8 @@
  *
  * <p>Some code that concerns projections is in higher layers, with the feature that it belongs to:
  * the HTTP route ({@code ProjectionsRoute}), the gauges ({@code ClusterGauges}), the lines of an
- * export file ({@code ExportLines}), and {@code ProjectionWait}. That class delays an erasure (the
- * removal of already deleted data from the files on disk) until the views have deleted their rows
- * for that data.
+ * export file ({@code ExportLines}), and {@code ProjectionWait}. When an operator requests the
+ * removal of already deleted data from the files on disk, {@code ProjectionWait} delays the removal
+ * until the views have deleted their rows for that data.
  */
 package io.pekkoraft.internal.projection;

@@ -9,9 +9,11 @@ import java.util.Optional;
  * EventRequest.Inspect}. That request specifies a range of the entity's events, which {@code
  * lastOffsets}, {@code unreadTo} and {@code lastGap} describe. Repair operations, such as deleting
  * an entity or replacing an event, use the summary to check their preconditions and to determine
- * which projections they affect. An offset is the position of a write in the order of all writes to
- * the event store. A {@link Feed} is the sequence of entries that one query reads, such as the
- * events with one tag or the changes of durable states.
+ * which projections they affect.
+ *
+ * <p>An offset is the position of a write in the order of all writes to the event store. A {@link
+ * Feed} is the sequence of entries that one query reads, such as the events with one tag or the
+ * changes of durable states.
  *
  * @param version an opaque value that changes whenever the entity gets a new event, a different
  *     newest snapshot or a new durable state, or is repaired
@@ -25,8 +27,8 @@ import java.util.Optional;
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
  * @param repairedAt the offset of the entity's last repair, or 0. An operator can make the sequence
  *     numbers of a deleted entity start at 1 again, which also counts as a repair. Some requests,
- *     such as saving a snapshot, are rejected if their sender read the entity before that repair;
- *     see {@link EventRequest.Fenced}
+ *     such as saving a snapshot, are rejected if their sender read the entity before the entity's
+ *     last repair; see {@link EventRequest.Fenced}
  * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
  *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
  *     EventRequest.Inspect#events}), and the durable state or the record of its deletion

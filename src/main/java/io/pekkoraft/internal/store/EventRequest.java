@@ -64,8 +64,9 @@ public sealed interface EventRequest<R> {
 
   /**
    * Returns the maximum time in milliseconds for which the writer may delay its reply. The client
-   * extends its timeout by this time. The default is 0, which also suits a {@link Watch}, because
-   * the writer holds a watch for less than the client's usual timeout.
+   * adds this time to the timeout of each attempt to send the request. The default is 0, which also
+   * suits a {@link Watch}, because the writer holds a watch for less than the usual timeout of an
+   * attempt.
    */
   default long holdMillis() {
     return 0;
@@ -519,9 +520,9 @@ public sealed interface EventRequest<R> {
    * @param keepsState true to keep a durable state that has the same persistence id
    * @param repairedAt see {@link Fenced#repairedAt}
    * @param isRemoval true if projections that start later must ignore the entity, as after the
-   *     operator commands {@code delete-entity} and {@code erase}. If false, such projections
-   *     report the deleted events as a <em>gap</em>, which means that the events left the database
-   *     before the projection could read them
+   *     operator commands {@code delete-entity} and {@code erase}. If false, such a projection
+   *     reports a <em>gap</em> if the deleted events have left the database before it could read
+   *     them
    */
   record DeleteEntity(
       String persistenceId,
@@ -598,9 +599,9 @@ public sealed interface EventRequest<R> {
   /**
    * Reads a summary of what an entity has stored, without payloads.
    *
-   * @param events the range of events to examine. For each feed that contains one of these events,
-   *     the result reports the entity's {@linkplain EntityInventory#lastOffsets highest offset} in
-   *     that feed
+   * @param events the range of events to examine. For each topic, the result reports the
+   *     {@linkplain EntityInventory#lastOffsets highest offset} among these events. If the events
+   *     exceed a size limit, the oldest are not examined (see {@link EntityInventory#unreadTo})
    */
   record Inspect(String persistenceId, SequenceRange events)
       implements EntityRead<EntityInventory> {
@@ -673,13 +674,14 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Atomically restores the data of a deleted entity. The events are assigned new offsets. Their
-   * sequence numbers are shifted above that of the tombstone, so that no number is used twice. For
-   * example, if the tombstone has the number 6, the events 1 to 5 become the events 7 to 11.
+   * Atomically restores the data of a deleted entity. The events are assigned new offsets, and
+   * their sequence numbers are shifted above that of the tombstone, so that no number is used
+   * twice. For example, if the tombstone has the number 6, the events 1 to 5 become the events 7 to
+   * 11.
    *
    * @param expectedSequenceNr the sequence number of the tombstone, or 0 if there is no tombstone
-   * @param history all events that the entity had before the deletion, together with its sequence
-   *     numbers at that time
+   * @param history all events that the entity had before the deletion, together with its {@link
+   *     EventPage#deletedTo} and {@link EventPage#erasedAt} at that time
    */
   record Undelete(
       String persistenceId,
@@ -747,10 +749,10 @@ public sealed interface EventRequest<R> {
    * Stores a durable state, which may be larger than the size limit of a Raft command. The request
    * can be retried.
    *
-   * <p>The state's revision must directly follow the stored revision, and the first revision must
-   * be 1, except in a migration. A state may also reuse the revision of a tombstone that the same
-   * actor system has written. This is needed because Pekko 1.7 reuses the revision of a deletion if
-   * the actor's next command was stashed.
+   * <p>The state's revision must directly follow the stored revision. If no revision is stored, it
+   * must be 1, but a migration may start at a higher revision. A state may also reuse the revision
+   * of a tombstone that the same actor system has written. This is needed because Pekko 1.7 reuses
+   * the revision of a deletion if the actor's next command was stashed.
    *
    * @param importedOffset for a migration, the offset that the state had in the other store, as in
    *     {@link Append}, and otherwise 0
@@ -819,9 +821,9 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Lists the application's named namespaces that contain at least one persistence id, even if that
+   * Lists the application's namespaces that contain at least one persistence id, even if that
    * entity is deleted. A namespace separates the persistence ids and tags of one tenant from those
-   * of other tenants.
+   * of other tenants. The default namespace is not listed.
    *
    * @param slice the first slice to search
    * @param lastSlice the last slice to search, which must belong to the same event group
@@ -870,12 +872,13 @@ public sealed interface EventRequest<R> {
    *
    * @param slice any slice of the group
    * @param numbers the range of sequence numbers to read. It applies only to {@link
-   *     Feed.Kind#EVENTS_BY_ID}
+   *     Feed.Kind#EVENTS_BY_ID}, for which it determines the start of the page instead of {@code
+   *     after}
    * @param seen the offset from which the query has resumed, or 0. Unlike {@code after}, it selects
    *     no entries and is only validated. The request fails with a {@link SequenceConflict} if this
    *     offset is beyond the group's last offset or is known not to be part of the group's history,
-   *     for example because a restore has discarded its write. An offset that was imported from
-   *     another kind of journal is not checked
+   *     for example because a restore from a backup has discarded its write. An offset that was
+   *     imported from another kind of journal is not checked
    * @param maxBytes the size limit of the page. Regardless of this limit, the first entry may have
    *     up to {@link FeedPage#MAX_BYTES} bytes
    * @param isForProjection true if the page includes deleted events that are retained for
@@ -952,9 +955,9 @@ public sealed interface EventRequest<R> {
    * @param after the offset after which writes are reported. The result lists the topics of those
    *     writes, which identify the feeds that may have new entries
    * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Each offset contains a time
-   *     (see {@link Offsets}), and the group advances its clock to the time in this value. That
-   *     time must not lie in the future, because the group's next offsets would then lie in the
-   *     future too
+   *     (see {@link Offsets}), which the writer takes from a clock. If the request waits, the
+   *     writer advances that clock to the time in this value. That time must not lie in the future,
+   *     because the group's next offsets would then lie in the future too
    * @param waits true if the writer delays the reply for a limited time until the condition in
    *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
    *     that does not wait is linearizable

@@ -5,18 +5,18 @@ import java.util.Optional;
 
 /**
  * One page of consecutive entries of a {@link Feed}, as read from one event group (a Raft group
- * that stores some of the slices). A feed is the sequence of entries that one query reads, ordered
- * by offset (the position of a write in the order of all writes). A page is the result of an {@link
- * EventRequest.Fetch}.
+ * that stores the entities of some of Pekko's slices). A feed is the sequence of entries that one
+ * query reads, ordered by offset (the position of a write in the order of all writes). A page is
+ * the result of an {@link EventRequest.Fetch}.
  *
  * @param readTo the offset up to which the feed has been read, and after which the next page
  *     starts. The group has no entry of the feed between the end of {@code entries} and this offset
  * @param end the offset of the group's last write at the time when the page was read
  * @param nextBytes the size of the next entry if that entry did not fit into the page, and
  *     otherwise 0
- * @param hasGap true if an event of the feed after the start of this page has been deleted and
- *     swept (physically removed), so that the reader will miss it. The event may belong to this
- *     page or to a later page. The flag is always false unless the reader is a projection
+ * @param hasGap true if an event of the feed after the start of this page may have been deleted and
+ *     physically removed, so that the reader would miss it. The event may belong to this page or to
+ *     a later page. The flag is always false unless the reader is a projection
  */
 public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes, boolean hasGap) {
   /**
@@ -34,7 +34,8 @@ public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes
   /**
    * One entry of a feed: an event, the latest change of a durable state, or a persistence id.
    *
-   * @param number the sequence number of the event, or the revision of the durable state
+   * @param number the sequence number of the event, the revision of the durable state, or 0 for an
+   *     entry that only lists a persistence id
    * @param payload the serialized event or state. It is empty for a deleted state, and for an entry
    *     that only lists a persistence id
    */

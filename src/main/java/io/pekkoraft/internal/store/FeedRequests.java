@@ -11,25 +11,25 @@ import java.util.Optional;
  * read, where an event is located, and which of its unread events are no longer stored. A feed is
  * the sequence of entries that one query reads, ordered by offset (the position of a write in the
  * order of all writes). An entry is an event, the latest change of a durable state, or a
- * persistence id. Projections are the only users of these requests. They are nevertheless part of
- * the store, because they read only the store's own data about events.
+ * persistence id. Projections are the only users of these requests. The requests are nevertheless
+ * part of the store, because they read only the store's own data about events.
  *
  * <p>The store deletes events in two steps. A deletion only hides the events, and a background
  * <em>sweep</em> later drops their keys from the database. If events are swept before a projection
  * has read them, the projection has a <em>gap</em>.
  *
- * <p>A <em>removal</em> is one kind of deletion. It deletes a whole entity, as the commands {@code
- * delete-entity} and {@code erase} do, and has an offset like any other write. A projection that
- * starts after a removal ignores the entity, so the entity's swept events are not a gap for that
- * projection.
+ * <p>A <em>removal</em> is one kind of deletion. It deletes a whole entity, as the operator
+ * commands {@code delete-entity} and {@code erase} do, and has an offset like any other write. A
+ * projection that starts from scratch after a removal ignores the entity, so the entity's swept
+ * events are not a gap for that projection.
  */
 public final class FeedRequests {
   private FeedRequests() {}
 
   /**
-   * A request that finds, for each feed in {@code needed}, the last needed event that an event
-   * group (a Raft group that stores some of the slices) has already swept. Any such event means
-   * that the projection has a gap.
+   * A request that finds needed events that an event group (a Raft group that stores some of the
+   * slices) has already swept. Any such event means that the projection has a gap. The result need
+   * not list all such events, but includes the last one of each feed in {@code needed}.
    *
    * @param slice any slice of the group to ask
    */

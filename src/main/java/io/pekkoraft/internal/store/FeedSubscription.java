@@ -7,20 +7,20 @@ import java.util.Optional;
  * Identifies the feed of one live query in an {@link EventRequest.Watch}. A feed is the sequence of
  * entries that a query reads, such as the events with one tag. The entries are ordered by offset,
  * which is the position of a write in the order of all writes. A watch is the long poll with which
- * a node waits for writes after a given offset. It is answered by the <em>writer</em>, the actor
- * that serves the requests of an event group (a Raft group that stores some of the slices) on the
- * leader's node.
+ * a node waits for writes to an event group (a Raft group that stores some of the slices) after a
+ * given offset. The watch is answered by the <em>writer</em>, the actor on the leader's node that
+ * serves the group's requests.
  *
  * <p>Without subscriptions, the writer would answer the watch after every write, and the query
  * would need a second request to fetch its events. With a subscription, a query for the slices 0 to
  * 511 is not woken by an event in slice 700, and it can receive an event in slice 300 directly in
  * the reply.
  *
- * @param topic the hash of the feed's {@code FeedTopic}, which identifies the kind and name of the
- *     feed
+ * @param topic the hash of the feed's {@code FeedTopic}, which identifies what the feed contains
+ *     regardless of its slices, such as the events with the tag {@code orders}
  * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request with which the query would read a page of new entries, or empty if the
- *     query is unlikely to use that page, for example because it is still catching up. If the feed
+ *     query wants no page in the reply, for example because it is still catching up. If the feed
  *     has changed, the writer may execute this request and include the page in its reply to the
  *     watch. That reply also reports the group's last offset, and the page has no entries above
  *     that offset

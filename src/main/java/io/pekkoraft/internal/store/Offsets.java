@@ -54,7 +54,8 @@ public final class Offsets {
   private Offsets() {}
 
   /**
-   * Returns the highest offset that belongs to the given microsecond.
+   * Returns the highest offset that belongs to the given microsecond, but at least {@link
+   * #IMPORT_LIMIT}.
    *
    * @param micros the time in microseconds since 1970
    */

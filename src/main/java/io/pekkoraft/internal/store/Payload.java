@@ -6,7 +6,7 @@ import java.util.HexFormat;
 
 /**
  * A value of the application, such as an event, a snapshot or a durable state, in the form in which
- * Pekko Serialization has serialized it. The event store keeps all application data as payloads.
+ * Pekko Serialization has serialized it.
  */
 public record Payload(int serializerId, String manifest, Bytes bytes) {
   /** Returns the SHA-256 hash of the serialized bytes, as hexadecimal digits. */

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.store;
 import java.util.Optional;
 
 /**
- * Maps the names of projections to persistence ids that the event store reserves for them. With
- * such an id, the store can route, order and clean up the changes of a projection in the same way
- * as the changes of an entity. For example, the projection {@code carts} has the id
- * {@code @:projection/carts}.
+ * Maps the names of projections to reserved persistence ids. The event store (this library's
+ * replicated journal) also stores the data of projections, such as their offsets. With a reserved
+ * id, the store can route, order and clean up the writes of that data in the same way as the writes
+ * of an entity. For example, the projection {@code carts} has the id {@code @:projection/carts}.
  */
 public final class ProjectionIds {
   /**

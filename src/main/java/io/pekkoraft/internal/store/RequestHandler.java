@@ -42,9 +42,9 @@ import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import java.util.List;
 
 /**
- * A visitor for {@link EventRequest}s, which the code that serves the requests of the event store
- * implements. The requests are divided into four families. This interface has one method for each
- * family, and the nested interfaces have one method for each kind of request in a family. The
+ * A visitor for {@link EventRequest}s. The code that serves the requests of the event store
+ * implements it. The requests are divided into four families. This interface has one method for
+ * each family, and the nested interfaces have one method for each kind of request in a family. The
  * visitors for the kinds of {@link ProjectionRequest} are in the projection layer, which is built
  * on top of the store.
  *

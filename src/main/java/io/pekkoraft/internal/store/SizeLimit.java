@@ -34,8 +34,8 @@ public enum SizeLimit {
    */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
   /**
-   * The limit for any request or reply that is sent between nodes. It is 1 MiB above the largest
-   * other limit, which leaves room for the fields that accompany the payload.
+   * The limit for a request or reply of the event store that is sent between nodes. It is 1 MiB
+   * above the largest other limit, which leaves room for the fields that accompany the payload.
    */
   REQUEST(73, "A write", "Persist less at once.");
 

@@ -61,7 +61,10 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
         parts.stream().flatMap(part -> part.waiting.stream()).toList());
   }
 
-  /** Returns true if the projection has processed all entries up to the target offset. */
+  /**
+   * Returns true if no position counts as behind. The projection has then processed all entries up
+   * to the target offset.
+   */
   public boolean isEmpty() {
     return waiting.isEmpty();
   }

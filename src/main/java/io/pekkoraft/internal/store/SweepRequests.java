@@ -23,9 +23,9 @@ public final class SweepRequests {
    * @param isComplete true if the keys of all deleted data have been removed. The value is also
    *     false while the sweep waits for a projection to process the deletion of the id's durable
    *     state (Pekko's alternative to events)
-   * @param holders the projections for which the sweep is waiting. The list is empty if the sweep
-   *     is complete, or if it has only reached its size limit and must be repeated for the
-   *     remaining keys
+   * @param holders the projections for which the sweep is waiting. The list can be empty even if
+   *     the sweep is incomplete: the remaining keys may not have fit into one Raft command, or the
+   *     progress of the projections may not be known yet
    */
   public record Swept(boolean isComplete, List<String> holders) {
     public static final Swept COMPLETE = new Swept(true, List.of());
@@ -64,11 +64,13 @@ public final class SweepRequests {
   public record Held(long sweptTo, List<Holder> holders) {}
 
   /**
-   * A summary of the deleted events that are retained for one projection.
+   * A summary of the deleted events that are retained for one projection. It covers the entities
+   * whose oldest retained event the projection still needs.
    *
-   * @param events the number of retained events. It includes deleted events that the projection
-   *     does not need, but that cannot be swept before an earlier retained event of the same entity
-   * @param sinceMillis the time of the oldest of these deletions, in milliseconds since 1970
+   * @param events the estimated number of retained events of these entities, including events that
+   *     the projection does not need
+   * @param sinceMillis the earliest time at which one of these events was deleted, in milliseconds
+   *     since 1970
    */
   public record Holder(String projection, long events, long sinceMillis) {
     public Holder plus(Holder other) {

@@ -7,9 +7,9 @@ import java.util.Optional;
 
 /**
  * The types that support readers which wait for a view to catch up. A view is a read model that a
- * projection maintains in the event store. Each instance of the projection stores its progress as
- * an <em>offset</em>, which is the position of a write in the order of all writes to the event
- * store.
+ * projection maintains in the event store. An <em>instance</em> is the part of a projection that
+ * has one {@code ProjectionId}. Each instance stores its progress as an <em>offset</em>, which is
+ * the position of a write in the order of all writes to the event store.
  *
  * <p>The <em>writer</em>, which is the actor that serves the requests of an event group (one of the
  * event store's Raft groups) on the leader's node, holds the request of such a reader until it can
@@ -21,8 +21,8 @@ public final class WaitRequests {
 
   /**
    * An offset of one instance of a projection, within one build of that projection. A build
-   * consists of the projection's offsets and rows since it was created or since a rebuild
-   * (processing all events again from the beginning) started.
+   * consists of the offsets and the view's rows that the projection has stored since it was created
+   * or since a rebuild (processing all events again from the beginning) started.
    */
   public record InstanceOffset(
       @JsonProperty("generation") long buildNumber, String instance, long offset) {}
@@ -44,9 +44,9 @@ public final class WaitRequests {
 
   /**
    * A long poll with which a projection instance of the named view learns that a reader is waiting.
-   * The instance should then commit the events that it has processed, instead of collecting more
-   * events first. The result is true as soon as a reader waits for the view, or false if no reader
-   * has arrived after some time.
+   * The instance should then process new events at once, instead of collecting more events first.
+   * The result is true as soon as a reader waits for the view, or false if no reader has arrived
+   * after some time.
    */
   public record WatchWaits(String name) implements WriterRead<Boolean> {
     @Override

@@ -15,7 +15,8 @@ public enum Workload {
   WRITE,
   /**
    * Writes that are so large that encoding them in one step would block a thread that also runs
-   * Raft peers for too long.
+   * Raft peers for too long. Requests that replace an event or restore a deleted entity also belong
+   * to this workload, whatever their size.
    */
   LARGE_WRITE,
   RECOVERY,

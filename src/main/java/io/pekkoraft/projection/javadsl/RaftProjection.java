@@ -50,7 +50,7 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
  * <p>The application must add the dependency {@code pekko-projection-core}. Any source can be used
  * if Pekko can serialize its offsets, or if its offset is a {@code MergeableOffset} of such
  * offsets. The settings under {@code pekko.projection} apply, and {@code max-restarts} counts the
- * restarts since an offset was last stored.
+ * consecutive restarts. The count is reset, for example, when an offset is stored.
  */
 public final class RaftProjection {
   private RaftProjection() {}
@@ -64,8 +64,9 @@ public final class RaftProjection {
    * @param projectionId the id of the instance. Its name must be the name of the view, or the
    *     instance logs an error and stops
    * @param sourceProvider the source, which must give each envelope a distinct offset and preserve
-   *     the order of the envelopes. The instance fails if its source merges several queries, splits
-   *     an event into several envelopes, or reorders or repeats envelopes
+   *     the order of the envelopes. The instance fails if it detects that its source merges several
+   *     queries under one numeric offset, splits an event into several envelopes, or reorders or
+   *     repeats envelopes
    */
   public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
       ProjectionId projectionId,
@@ -160,8 +161,8 @@ public final class RaftProjection {
    * <p>A later release of the application may add an entity type to the list, provided that the
    * type has no events before the current offsets of the projection's instances. An instance fails
    * if it would miss earlier events of an added type, or if one of its types has been removed from
-   * the list. It keeps failing until you <em>rebuild</em> the projection, which makes the
-   * projection process all events again.
+   * the list. One remedy is to <em>rebuild</em> the projection, which makes the projection process
+   * all events again.
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store

@@ -45,7 +45,7 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>The stored table has other key types than the reader's declaration of the table.
  *   <li>An instance of the projection was not allowed to start, because events of its source had
  *       been deleted.
- *   <li>An operator drops (deletes) the projection and its view during the read.
+ *   <li>An operator drops (deletes) the projection and its view while a query is being read.
  * </ul>
  *
  * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
@@ -135,10 +135,10 @@ public final class ViewReader<R> {
 
   /**
    * Waits until the view includes all events or durable states that its projection reads and that
-   * were acknowledged before this call. The wait ignores events that the projection has skipped
-   * (passed without processing them, for example after a failure of the handler), and deleted
-   * events whose loss has been accepted (see {@link RaftProjection#acceptingGap}). The method
-   * contacts each Raft group of the event store, and waits for the slowest instance of the
+   * were acknowledged before this call. The wait normally ignores events that the projection has
+   * skipped (passed without processing them, for example after a failure of the handler), and
+   * deleted events whose loss has been accepted (see {@link RaftProjection#acceptingGap}). The
+   * method contacts each Raft group of the event store, and waits for the slowest instance of the
    * projection. Canceling the result stops the wait.
    *
    * @param sources the tags or entity types that the view reads, at least one. The event store
@@ -146,10 +146,11 @@ public final class ViewReader<R> {
    *     an instance is reading each of these tags or entity types
    * @param timeout the maximum time to wait, which must be positive and at most 30 days
    * @return a stage that completes when the view has caught up. It fails with a {@link
-   *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires,
-   *     and with an {@link IllegalStateException} if the view is incomplete (for example, because
-   *     events were deleted before the projection could read them) or if the projection does not
-   *     read from this event store
+   *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires.
+   *     It fails with an {@link IllegalStateException} if the view is incomplete (for example,
+   *     because events were deleted before the projection could read them), if the projection has
+   *     skipped more events than the event store can list, or if the projection does not read from
+   *     this event store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {

@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>If a method needs rows that have not been loaded from the event store yet, it may abort the
- * handler's call. The handler is then called again after the rows have been loaded. After four
+ * handler's call. The handler is then called again after the rows have been loaded. After a few
  * aborted calls for one envelope, the method no longer aborts the call, but blocks until the rows
  * are loaded.
  *
@@ -80,8 +80,9 @@ public final class ViewTransaction<R> {
   /**
    * Inserts or replaces the row with the given key, and updates the table's indexes.
    *
-   * @throws IllegalArgumentException if the row cannot be serialized, or if the row, its key or an
-   *     indexed value exceeds the size limits of a {@link View}
+   * @throws IllegalArgumentException if a synchronous serializer cannot serialize the row, or if
+   *     the row, its key or an indexed value exceeds the size limits of a {@link View}
+   * @throws IllegalStateException if an asynchronous serializer fails to serialize the row
    */
   public void put(String key, R row) {
     call.put(key, row);

@@ -19,9 +19,9 @@ public final class ShardedProjection {
    * Starts the instances of a projection on the nodes of the cluster, with the default settings of
    * {@code ShardedDaemonProcess}.
    *
-   * <p>Call this method once per projection, not once per entity type. A projection has only one
-   * source, so to read several entity types, create one source for all of them with {@link
-   * RaftProjection#eventsBySlices}.
+   * <p>On every node, call this method once per projection, not once per entity type. A projection
+   * has only one source, so to read several entity types, create one source for all of them with
+   * {@link RaftProjection#eventsBySlices}.
    *
    * @param name the name of the projection. If the projection fills a view (a read model that is
    *     kept in the event store), this must be the name of the view

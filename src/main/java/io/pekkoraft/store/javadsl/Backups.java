@@ -144,13 +144,13 @@ public final class Backups {
   /**
    * Allows this cluster to write to its archive (the continuous backup) although the ownership
    * check has failed. That check prevents two copies of a cluster from writing to the same
-   * location. When it fails, {@link ArchiveStatus#problem} reports one of these causes: the
+   * location. When it fails, {@link ArchiveStatus#problem} reports the cause, for example: the
    * location was emptied or reverted to an older state, the cluster's data directories are now used
-   * by nodes with other names or at other paths, or a cluster that runs on copies of these disks
-   * has written to the location.
+   * by nodes with other names or at other paths, or a cluster that runs on copies of these
+   * directories has written to the location.
    *
    * <p>Call this method only on the original cluster, after all copies have stopped. Data that such
-   * a copy has archived cannot be restored afterward.
+   * a copy has archived may no longer be restorable afterward.
    *
    * @return a stage that completes when the archive makes progress again. It fails with a {@link
    *     BackupException} if the ownership check has not failed, if the archive belongs to another
@@ -218,8 +218,9 @@ public final class Backups {
    *
    * @param progress a callback that is invoked by one thread at a time, which may not be the
    *     calling thread. If the callback throws an exception, the restore is canceled
-   * @throws BackupException if the backup is corrupt, or if the target already contains data or
-   *     does not match the backup. In these cases nothing is changed
+   * @throws BackupException if the backup is corrupt, if a target directory already contains other
+   *     data, or if the options in {@code target} do not suit the backup. In these cases nothing is
+   *     changed
    */
   public static RestoreResult restore(
       Path backup, RestoreTarget target, Consumer<BackupProgress> progress) {
@@ -245,11 +246,11 @@ public final class Backups {
   }
 
   /**
-   * Returns the restorable time ranges like {@link #listArchive}, but also reads and verifies all
-   * objects (files) of the archive.
+   * Returns the restorable time ranges like {@link #listArchive}, but also reads and verifies the
+   * objects (files) that are needed to restore these ranges.
    *
    * @throws BackupException if an object is missing, is corrupt, or does not belong to this
-   *     archive. The message names the last instant that can be restored
+   *     archive. The message usually names the last restorable instant before the damage
    */
   public static List<RestorableRange> verifyArchive(
       String archive, Consumer<BackupProgress> progress) {
@@ -293,8 +294,8 @@ public final class Backups {
 
   /**
    * Restores an archive like {@link #restoreArchive}, but up to and including a given event and the
-   * rest of that event's atomic write. Unlike a restore to a time, this does not depend on any
-   * clock.
+   * rest of that event's atomic write. Unlike in a restore to a time, the choice of the restored
+   * events does not depend on any clock.
    *
    * @param offset the value of the {@code Sequence} offset with which a query delivered the event
    * @throws BackupException if the archive does not contain the offset. The message names the

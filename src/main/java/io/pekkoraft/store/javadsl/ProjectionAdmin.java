@@ -347,7 +347,7 @@ public final class ProjectionAdmin {
               // tags and entity types that the store knows so far. The store does not know what an
               // instance reads until the instance has started, and a later start may add an entity
               // type. For a forced rebuild, record the operator's consent, so that an instance with
-              // such a new tag or type may start even if it finds deleted events.
+              // such a new tag or type may start without the events that have been deleted so far.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -530,8 +530,9 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Deletes the row with the given key from the unnamed table of a view, which holds the rows of
-   * the type that the view itself declares. See {@link #deleteRow(String, String, List)}.
+   * Deletes the row with the given key from the unnamed table of a view, which is the table that
+   * {@link io.pekkoraft.projection.View#of(String, Class)} declares. See {@link #deleteRow(String,
+   * String, List)}.
    */
   public CompletionStage<Boolean> deleteRow(String name, String key) {
     return deleteRow(name, RowKeys.UNNAMED, List.of(key));

@@ -146,7 +146,7 @@ public final class RaftStore implements Extension {
 
   /**
    * Returns the name of an event group (one of the Raft groups of the event store), as it appears
-   * in logs, metrics and the output of the {@code ctl} commands. The first group is named {@code
+   * in logs, metrics and the output of the command-line tool. The first group is named {@code
    * events-0}.
    *
    * @param number the number of the group, from 0 to {@code pekko-raft.event-store.groups} - 1

@@ -96,8 +96,8 @@ public final class StoredEntities {
    * (read models that projections maintain) that were derived from the entity.
    *
    * <p>Existing projections still receive the deleted events that they have not processed yet. The
-   * store retains these events for at most half of {@code erase-within} after the deletion. A
-   * projection that has not processed them by then continues without them, and its status reports
+   * store normally retains these events for up to half of {@code erase-within} after the deletion.
+   * A projection that has not processed them by then continues without them, and its status reports
    * it as incomplete.
    *
    * <p>A projection that is created later, or a later {@linkplain ProjectionAdmin#rebuild rebuild}

@@ -70,9 +70,9 @@ final class Model<S> {
 
   /**
    * Returns true if the request starts or cancels a timer (a command that the state machine
-   * schedules for later) in this state, or if its effect differs between two sample contexts (log
-   * index, term and timestamp). A history contains neither timers nor contexts, so the verdict may
-   * be wrong for such a request.
+   * schedules for later) in this state, or if its result or new state differs between two sample
+   * contexts (log index, term and timestamp). The recorded history of requests contains neither
+   * timers nor contexts, so the linearizability check may reach a wrong verdict for such a request.
    */
   boolean needsLog(S state, Object request) {
     if (!(request instanceof Command<?> command)) {

@@ -49,9 +49,9 @@ final class DataVerifier {
       long snapshotBytes,
       List<String> damages) {
     /**
-     * Returns true if the peer's journal is readable, but the peer has lost writes and has not been
-     * repaired yet. Such a peer normally does not vote until a leader has repaired it by sending it
-     * the missing entries.
+     * Returns true if the peer's journal is readable, but the peer may have lost writes and has not
+     * been repaired yet. Such a peer normally does not vote until a leader has repaired it by
+     * sending it the missing entries.
      */
     boolean isIncomplete() {
       return recovered.filter(summary -> !summary.isComplete()).isPresent();
@@ -72,7 +72,7 @@ final class DataVerifier {
 
     /**
      * Returns true if no damage was found. Unlike {@link #isIntact}, this method accepts peers that
-     * have lost writes and are waiting to be repaired.
+     * may have lost writes and are waiting to be repaired.
      */
     boolean isReadable() {
       return damages.isEmpty() && peers.stream().allMatch(peer -> peer.damages().isEmpty());

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
 /**
  * The {@code journal dump} command, which prints the terms, votes and log entries that each Raft
  * peer has written to the journal of a stopped node. The journal is the write-ahead log on the
- * node's disk that its peers share.
+ * node's disk, and is shared by the peers that run on that node.
  */
 @Command(
     name = "dump",

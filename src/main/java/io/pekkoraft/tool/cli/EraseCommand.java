@@ -34,7 +34,8 @@ import picocli.CommandLine.Parameters;
  * projection processes the entity's last event. The rows may therefore remain if the projection has
  * <em>skipped</em> an event (it was told not to process the event) or <em>missed</em> one (the
  * event was removed before the projection read it). Without {@code --force}, the erasure waits as
- * long as there is such a view, and tells the operator to rebuild the view or to delete the rows.
+ * long as it finds a view that may still contain rows of deleted entities, and tells the operator
+ * to rebuild the view or to delete the rows.
  */
 @Command(
     name = "erase",

@@ -31,8 +31,8 @@ final class EventStoreVerifier {
   private static final long MEMORY_BYTES = 16 << 20;
 
   /**
-   * The replicas that were found in the event store, by peer name. The optional is empty if the
-   * event store is damaged.
+   * The replicas that have stored at least one batch, by {@code group/peer}. The optional is empty
+   * if the event store is damaged.
    */
   private Optional<Map<String, StoredReplica>> replicas = Optional.of(Map.of());
 
@@ -46,8 +46,8 @@ final class EventStoreVerifier {
   private boolean isOnlyReplica;
 
   /**
-   * Verifies all files of the event store. Returns a description of the damage, or empty if the
-   * files are intact or the directory has no event store.
+   * Verifies the files of the database that each replica uses. Returns a description of the damage,
+   * or empty if the files are intact or the directory has no event store.
    */
   Optional<String> read(Path dataDirectory) {
     isOnlyReplica = FormatMarker.isOfOneJvm(dataDirectory);

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /**
- * The {@code ctl groups} command, which lists all Raft groups of the cluster with their state,
- * leader, nodes and problems.
+ * The {@code ctl groups} command, which lists the Raft groups in the {@link ClusterStatus} with
+ * their state, leader, nodes and problems.
  */
 @Command(name = "groups", description = "Lists all groups with their states and nodes.")
 final class GroupsCommand extends CtlCommand.Subcommand {

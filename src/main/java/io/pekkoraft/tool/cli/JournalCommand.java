@@ -8,9 +8,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code journal} command, whose subcommands verify, dump and convert the data directory of a
- * stopped node. The command is named after the write-ahead log in that directory, in which the
- * node's Raft peers store their terms, votes and logs.
+ * The {@code journal} command, whose subcommands verify or dump the data directory of a stopped
+ * node, or convert it for use on Pekko Cluster. The command is named after the write-ahead log in
+ * that directory. The node's Raft peers store their terms, votes and logs in this write-ahead log.
  */
 @Command(
     name = "journal",

@@ -19,7 +19,7 @@ import java.util.Optional;
  * Replays the journal events of one peer without starting the peer, and checks them with the same
  * rules as the peer's own recovery. The events record the changes of the peer's term, vote and Raft
  * log. {@link DataVerifier} uses one instance for each peer. The payloads of the log entries are
- * neither validated nor kept in memory.
+ * not kept in memory, and are read only to compute {@link Summary#lastBatch}.
  */
 final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
@@ -31,11 +31,11 @@ final class JournalVerifier {
    * @param snapshot the snapshot that the peer would load, or empty if the log was never compacted
    * @param base the position before the first entry of the log
    * @param last the position of the last entry, or {@code base} if the log has no entries
-   * @param isComplete false if the peer has lost writes and no leader has restored them yet
+   * @param isComplete false if the peer may have lost writes and no leader has restored them yet
    * @param lastBatch the highest batch number that was appended to the log, or 0 if the journal
    *     contains no batch. Only the groups of the event store (this library's storage for Pekko
-   *     Persistence) replicate their writes as numbered batches; {@link EventStoreVerifier}
-   *     compares this number with the peer's database
+   *     Persistence) replicate their writes as numbered batches. {@link EventStoreVerifier}
+   *     compares this number with that of the last batch in the peer's copy of the event store
    */
   record Summary(
       Optional<PeerIdentity> identity,

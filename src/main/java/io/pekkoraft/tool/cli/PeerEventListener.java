@@ -7,10 +7,10 @@ import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal;
 import java.io.IOException;
 
 /**
- * Receives the journal events of one peer (the changes of its term, vote and log) when the tool
- * reads the data directory of a stopped node. The events are deserialized without an actor system
- * and passed to {@link #apply}. An event that cannot be deserialized or applied is reported as
- * damage.
+ * Receives the journal events of one peer (such as the changes of its term, vote and log) when the
+ * command-line tool reads the data directory of a stopped node. The events are deserialized without
+ * an actor system and passed to {@link #apply}. An event that cannot be deserialized or applied is
+ * reported to {@link #damage}.
  */
 interface PeerEventListener extends ReadOnlyWal.Listener {
   /**

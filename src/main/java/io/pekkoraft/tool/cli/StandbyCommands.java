@@ -339,11 +339,11 @@ final class StandbyCommands {
   }
 
   /**
-   * The command {@code backup promote}. It closes the former cluster for writes only indirectly, by
-   * recording the promotion in the archive. A node of that cluster that is still open accepts
-   * writes until it finds this record, and the new cluster may lack those writes. The operator
-   * therefore first runs {@code ctl close}, which closes the nodes directly and then uploads their
-   * remaining writes.
+   * The command {@code backup promote}. It makes the former cluster (the cluster whose archive the
+   * standby follows) reject writes, but only indirectly, by recording the promotion in the archive.
+   * A node of the former cluster may accept writes until it finds this record, and the new cluster
+   * may lack those writes. The operator therefore first runs {@code ctl close}, which directly
+   * makes the nodes reject writes and then uploads their remaining writes to the archive.
    */
   @Command(
       name = "promote",

@@ -43,8 +43,8 @@ final class DashboardMessages {
 
   /**
    * Creates the message that tells a page how many updates it has missed. A page misses updates if
-   * its buffer is full, or if the {@link EventHistory} no longer has the events when the page
-   * reconnects.
+   * the server's send buffer for that page is full, or if the {@link EventHistory} no longer has
+   * the events when the page reconnects.
    */
   static ServerSentEvent lost(long count) {
     return message("lost", JSON.objectNode().put("count", count));

@@ -14,7 +14,7 @@ import org.apache.pekko.serialization.Serialization;
 /**
  * Creates the short labels that the dashboard shows for log entries, such as "put greeting". A
  * label is derived from the deserialized command and is cached by log position, because the same
- * entries appear in many consecutive updates. This class is not thread-safe.
+ * entries appear in many consecutive updates of the dashboard. This class is not thread-safe.
  */
 final class EntryLabels {
   static final int MAX_CHARACTERS = 48;

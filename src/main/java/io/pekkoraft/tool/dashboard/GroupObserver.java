@@ -138,7 +138,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
 
   private void startObserving() {
     observedPeers.clear();
-    // Discard the samples and latencies that are left over from the last time that a page was
+    // Discard the sampler's measurements that are left over from the last time that a page was
     // connected.
     messageSampler.takeSamples();
     messageSampler.takeLatencies();

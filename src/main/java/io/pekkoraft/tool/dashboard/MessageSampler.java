@@ -170,7 +170,7 @@ final class MessageSampler implements MessageListeners.Listener {
     }
 
     /**
-     * Converts the message to the JSON from which the page draws it.
+     * Converts the message to the JSON from which the dashboard's web page draws it.
      *
      * @param lost true if {@link FaultInjection} drops the message because its sender or receiver
      *     is isolated

@@ -200,8 +200,8 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
   }
 
   /**
-   * Returns the label that the dashboard shows for a command in the log. The label contains the
-   * key, but never the value.
+   * Returns the label that the dashboard (the demo's web page) shows for a command in the Raft log.
+   * The label contains the key, but never the value.
    */
   static Optional<String> label(Object command) {
     if (command instanceof Put put) {

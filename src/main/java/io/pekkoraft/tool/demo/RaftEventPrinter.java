@@ -72,8 +72,9 @@ final class RaftEventPrinter {
   }
 
   /**
-   * Returns a line if the event announces a new leader, and empty for any other event. A node with
-   * many Raft groups uses this format, because printing all their events would flood the console.
+   * Returns a line if the event reports that a peer has become the leader, and empty for any other
+   * event. A node with many Raft groups uses this format, because printing all their events would
+   * flood the console.
    */
   static Optional<String> leaderLine(RaftEvent event) {
     return event instanceof RoleChanged changed && changed.role() == RaftStatus.Role.LEADER

@@ -251,8 +251,8 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Returns the node through which to send commands to the given show, or empty if no node is
-   * running.
+   * Returns the node through which to send commands to the given show (the entity that sells the
+   * tickets for one performance), or empty if no node is running.
    */
   Optional<TicketOfficeNode> nodeFor(String show) {
     var available = available();

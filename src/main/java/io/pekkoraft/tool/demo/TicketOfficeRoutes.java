@@ -13,9 +13,9 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP routes of the ticket office demo: the shows at {@code /shows}, and the web page at
- * {@code /}, whose scripts and styles are under {@code /office}. {@code GET /office} returns the
- * {@link Features} that the page should offer.
+ * The HTTP routes of the ticket office demo, which sells the seats of shows. The {@link ShowsRoute}
+ * is at {@code /shows}. The web page is at {@code /}, and its scripts and styles are under {@code
+ * /office}. {@code GET /office} returns the {@link Features} that the page should offer.
  */
 final class TicketOfficeRoutes extends AllDirectives {
   private static final String INDEX = "office.html";
@@ -41,7 +41,7 @@ final class TicketOfficeRoutes extends AllDirectives {
    * Creates the routes.
    *
    * @param system the actor system whose setting {@code pekko-raft.client.timeout} limits the time
-   *     that a request to read, sell or cancel seats waits for the show's reply
+   *     that a request to read, sell or cancel seats waits for a reply from {@code shows}
    * @param controlsNodes true if the web page should have buttons that kill and start nodes
    */
   TicketOfficeRoutes(ActorSystem<?> system, Shows shows, boolean controlsNodes) {
@@ -55,8 +55,8 @@ final class TicketOfficeRoutes extends AllDirectives {
   }
 
   /**
-   * Serves the web page. The route also serves the files of the dashboard and of the web console,
-   * because the page reuses their scripts and styles.
+   * Serves the web page. The route also serves the files of the {@link Dashboard} and of the {@link
+   * Console}, because the page reuses their scripts and styles.
    */
   private Route page() {
     return concat(

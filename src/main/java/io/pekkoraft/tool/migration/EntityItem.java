@@ -113,9 +113,9 @@ public sealed interface EntityItem {
    */
   record Deletion(long sequenceNr) implements EntityItem {
     /**
-     * Returns a dummy event with the sequence number of this deletion. The event store and
-     * pekko-persistence-jdbc can record a deletion only for an event that they have stored, so a
-     * migration writes this event and marks it as deleted.
+     * Returns a dummy event with the sequence number of this deletion. To record the deletion in
+     * the event store or in pekko-persistence-jdbc, a migration writes this event and marks it as
+     * deleted.
      */
     public EventRecord placeholder() {
       return EventRecord.placeholder(sequenceNr);

@@ -38,8 +38,7 @@ import java.util.stream.Stream;
 final class ImportPlan {
   /**
    * The maximum number of persistence ids for which the second step of planning reads the source in
-   * one query. {@link JournalImport} copies fewer ids together, because copying holds their rows in
-   * memory, whereas planning does not.
+   * one query.
    */
   private static final int IDS_PER_CHECK = 512;
 
@@ -171,8 +170,8 @@ final class ImportPlan {
 
   /**
    * Reads the new rows of the given ids from the source, and returns a test for whether an id has
-   * only gained rows in the given part. The test passes if the fingerprints of the copied rows and
-   * of the new rows add up to the source's fingerprint.
+   * only gained rows in the given part of its data (events or snapshots). The test passes if the
+   * fingerprints of the copied rows and of the new rows add up to the source's fingerprint.
    */
   private Predicate<IdChange> hasOnlyGainedRows(Part part, List<IdChange> chunk) {
     var later = new HashMap<String, Rows>();

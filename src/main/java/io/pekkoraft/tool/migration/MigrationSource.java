@@ -1,11 +1,14 @@
 package io.pekkoraft.tool.migration;
 
 /**
- * Another journal, whose data a {@link JournalImport} copies into the event store. The import never
- * modifies the source. To support a new kind of journal, implement the simpler {@link RowSource}.
+ * Another journal, whose data a {@link JournalImport} copies into this library's event store (the
+ * <em>target</em>). The import never modifies the source. To support a new kind of journal,
+ * implement the simpler {@link RowSource}.
  *
  * <p>An import may consist of several runs. The earlier runs copy while the old application is
  * still working, and the <em>final run</em> copies the rest after the application has been stopped.
+ * Until the final run has succeeded, the target is marked as an unfinished import, so that no
+ * application can start on it.
  */
 public interface MigrationSource extends AutoCloseable {
   /**
@@ -56,9 +59,9 @@ public interface MigrationSource extends AutoCloseable {
   default void prepare(RaftStorage target) {}
 
   /**
-   * Writes the data that belongs to no entity, at the end of the final run. The target is still
-   * marked as an unfinished import, so if the run is interrupted, the next final run calls this
-   * method again.
+   * Writes the data that must follow the entities, such as projections, at the end of the final
+   * run. The target is still marked as an unfinished import, so if the run is interrupted, the next
+   * final run calls this method again.
    */
   default void complete(RaftStorage target, ScanContext scan) {}
 

@@ -15,8 +15,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Runs the passes of a migration and reports their progress. A <em>pass</em>, such as checking or
- * copying, applies one action to a set of persistence ids.
+ * Runs the passes of a migration, which copies persisted data from one journal to another, and
+ * reports their progress. A <em>pass</em>, such as checking or copying, applies one action to a set
+ * of persistence ids.
  *
  * <p>A pass that processed one id at a time would spend most of its time waiting for the database
  * and for commits. A pass therefore splits the ids into chunks, and processes 16 chunks

@@ -48,10 +48,7 @@ final class RowBatch {
     bytes += row.item().bytes();
   }
 
-  /**
-   * Writes the buffered rows, and blocks until all writes have completed. No write is in flight
-   * when this method returns or throws.
-   */
+  /** Writes the buffered rows, and blocks until each write has succeeded or failed. */
   void flush() {
     CompletionStages.all(rowsById.values().stream().map(target::write).toList()).join();
     rowsById.clear();

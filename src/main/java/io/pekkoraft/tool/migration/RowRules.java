@@ -118,7 +118,7 @@ public record RowRules(
    *
    * @throws IllegalStateException if the row needs renaming although the operator has not allowed
    *     it. {@link #checkManifest} rejects such a row before the copy starts, so this happens only
-   *     if the old application has changed the row in the source since that check
+   *     if the source has changed since that check
    */
   SourceRow renamed(SourceRow row) {
     var renamed = AkkaClasses.renamed(row);

@@ -29,8 +29,8 @@ public final class ScanContext {
   private final DiskTables scratch;
 
   /**
-   * Converts a persistence id of the source to the id that the target stores, which includes the
-   * namespace (the name that separates one tenant from the others).
+   * Converts a persistence id of the source to the id under which this library stores the copy.
+   * That id includes the namespace (the name that separates one tenant from the others).
    */
   private final UnaryOperator<String> qualify;
 
@@ -76,8 +76,8 @@ public final class ScanContext {
   }
 
   /**
-   * Returns the context for a second scan of the same source. It has its own tables, and its
-   * findings are not added to the report.
+   * Returns the context for a second scan of the same source. The new context has its own tables
+   * and its own findings.
    */
   ScanContext repeated() {
     return new ScanContext(

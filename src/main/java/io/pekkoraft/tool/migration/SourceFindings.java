@@ -41,8 +41,8 @@ public final class SourceFindings {
   }
 
   /**
-   * Records a problem that prevents the copy. The check continues, but the run fails before it
-   * copies anything.
+   * Records a problem that prevents the copy. The check of the source continues, and the migration
+   * fails at the end of that check.
    */
   public void obstacle(String kind, String where) {
     add(obstacles, kind, where);

@@ -6,6 +6,6 @@
  * <p>The packages {@code jdbc}, {@code cassandra} and {@code file} each implement {@code
  * MigrationSource}, and this package does not depend on them. Payloads are never deserialized, so
  * the application's classes are not needed. Only the command-line tool uses these packages, and
- * their methods block.
+ * their methods may block.
  */
 package io.pekkoraft.tool.migration;

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks at startup for Pekko Cluster settings that would undermine the {@link
- * QuorumDowningProvider}. Unsafe settings, such as a different failure detector, are rejected.
- * Settings that delay or prevent a failover, such as a nonzero {@code down-removal-margin}, cause a
- * warning.
+ * QuorumDowningProvider}. Unsafe settings, such as a failure detector other than {@link
+ * QuorumFailureDetector}, are rejected. Settings that delay or prevent a failover, such as a
+ * nonzero {@code down-removal-margin}, cause a warning.
  */
 public final class DowningConfigCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
@@ -28,8 +28,8 @@ public final class DowningConfigCheck {
       "pekko.management.cluster.bootstrap.join-decider.class";
 
   /**
-   * The periodic tasks of Pekko Cluster and Cluster Sharding that this class checks cause a warning
-   * if their interval is at least this long, because long intervals delay each failover. The
+   * The shortest interval that causes a warning. This class checks the intervals of some periodic
+   * tasks of Pekko Cluster and Cluster Sharding, because long intervals delay each failover. The
    * library's configuration file sets shorter intervals.
    */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);

@@ -13,9 +13,9 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * Connects the downing provider with the rest of the node. Pekko starts the provider before the
  * placement (which assigns replicas to nodes) exists, so the placement cannot be passed to the
- * provider's constructor. The node registers the placement here once it has started. In the other
- * direction, the extension exposes the remaining time of this node's member lease for monitoring.
- * This class is thread-safe.
+ * provider's constructor. Once the placement has started, the node registers it here. In the other
+ * direction, the extension exposes the {@linkplain #remainingLease remaining time of this node's
+ * member lease} for monitoring. This class is thread-safe.
  */
 public final class DowningExtension implements Extension {
   private static final ExtensionKey<DowningExtension> ID =
@@ -44,8 +44,8 @@ public final class DowningExtension implements Extension {
 
   /**
    * Returns the remaining time of this node's member lease, which is the node's right to stay in
-   * the Pekko Cluster. The result is empty until a quorum has granted the first lease, and always
-   * empty if the application uses a different downing provider.
+   * the Pekko Cluster. The result is empty until the node has been granted its first lease, and
+   * always empty if the application uses a different downing provider.
    */
   public Optional<Duration> remainingLease() {
     return remainingLease;

@@ -21,7 +21,9 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   /**
    * Returns {@code pekko.cluster.down-removal-margin}, which is zero by default. No margin is
-   * needed, because this provider downs another member only after that member has stopped.
+   * needed, because this provider waits until it considers another member stopped before it downs
+   * that member. {@code DowningNode} describes the cases in which such a member may still be
+   * running.
    */
   @Override
   public FiniteDuration downRemovalMargin() {

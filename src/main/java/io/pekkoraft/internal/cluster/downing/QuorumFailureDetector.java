@@ -13,10 +13,10 @@ import org.apache.pekko.event.EventStream;
  *
  * <p>Pekko removes a downed or exiting member when the member is unreachable, and heartbeats alone
  * take about 5 seconds to show that. When a Raft quorum has established that the member has
- * stopped, {@link QuorumDowningProvider} reports the member as unavailable immediately, which
- * speeds up the failover. The provider also reports an exiting member as available while that
- * member may still be running, so that Pekko does not remove it too early. With a different downing
- * provider, nothing overrides Pekko's verdict.
+ * stopped, {@link QuorumDowningProvider} reports the member as unavailable without waiting for
+ * missed heartbeats, which speeds up the failover. The provider also reports an exiting member as
+ * available while that member may still be running, so that Pekko does not remove it too early.
+ * With a different downing provider, nothing overrides Pekko's verdict.
  */
 public final class QuorumFailureDetector extends AddressedFailureDetector {
   /**

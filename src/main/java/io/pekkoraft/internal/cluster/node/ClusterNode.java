@@ -26,14 +26,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The part of a node that runs Raft groups on a Pekko Cluster. This class starts and connects the
- * placement (which assigns the replicas of each group to nodes), the downing provider, the exchange
- * of clock readings, and their health checks. Without Pekko Cluster, the placement runs one replica
- * of each group in this actor system. This class is thread-safe.
+ * placement (which assigns the replicas of each group to nodes), the downing provider, the
+ * comparison of the nodes' clocks ({@link ClockExchange}), and the health checks. Without Pekko
+ * Cluster, the placement runs one replica of each group in this actor system. This class is
+ * thread-safe.
  *
- * <p>A cluster node does not need an event store. If the application uses the replicated journal,
- * the event store attaches to the node between the constructor and {@link #startPeers}. A peer (a
- * member of a Raft group) reports its election only once, so every component that tracks the
- * leaders must be listening before the peers start.
+ * <p>If the application uses the replicated journal, the event store (the storage behind that
+ * journal) attaches to the node between the constructor and {@link #startPeers}. A peer (a member
+ * of a Raft group) reports its election only once, so every component that tracks the leaders must
+ * be listening before the peers start.
  */
 public final class ClusterNode {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -64,8 +65,7 @@ public final class ClusterNode {
   /**
    * Creates the node without starting its peers.
    *
-   * @param placement the placement, which has opened this node's data directory (the directory in
-   *     which it stores its replicas) but has not started its peers
+   * @param placement the placement, which must not have been started yet
    */
   public ClusterNode(ActorSystem<?> system, Placement placement) {
     this.system = system;
@@ -74,9 +74,10 @@ public final class ClusterNode {
 
   /**
    * Checks the settings for Pekko Cluster. Call this method before the first file is created in the
-   * data directory.
+   * data directory, in which the node stores its replicas.
    *
-   * @param isReal false in a simulation, which has no real Pekko Cluster to join
+   * @param isReal false in a test that simulates the cluster, and so has no real Pekko Cluster to
+   *     join
    * @throws IllegalArgumentException if a setting is invalid or unsafe
    */
   public static void checkSettings(ActorSystem<?> system, boolean isReal) {

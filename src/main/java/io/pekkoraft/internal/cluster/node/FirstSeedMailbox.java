@@ -16,10 +16,10 @@ import scala.Option;
  * other seed node reports an existing cluster.
  *
  * <p>{@link RejoinGuard} replaces that actor with an actor that only joins, so that a restarted
- * first seed node cannot form a second cluster. However, Pekko starts the actor before it loads any
- * extension, and the actor may form a cluster after a single round trip. If {@link RejoinGuard} is
- * going to replace the actor, this mailbox therefore discards all of the actor's messages, which
- * keeps it idle until then. Otherwise this is an ordinary unbounded mailbox.
+ * first seed node cannot form a second cluster. However, Pekko may start its own actor before
+ * {@link RejoinGuard} runs, and that actor may form a cluster after a single round trip. If {@link
+ * RejoinGuard} is going to replace the actor, this mailbox therefore discards all of the actor's
+ * messages, which keeps it idle until then. Otherwise this is an ordinary unbounded mailbox.
  */
 public final class FirstSeedMailbox implements MailboxType {
   public FirstSeedMailbox(ActorSystem.Settings settings, Config config) {}

@@ -111,10 +111,9 @@ final class ClusterMachineGroups implements MachineGroups {
   }
 
   /**
-   * Returns the latest reports of this node and of the other reachable nodes. A report is the
-   * description of itself that a node gossips. A node is omitted if it has no placement table yet,
-   * or has the table of another cluster. The placement table records which nodes hold the replicas
-   * of each group.
+   * Returns the latest reports of this node and of the reachable nodes that have any version of the
+   * same placement table. A report is the description of itself that a node gossips. The placement
+   * table records which nodes hold the replicas of each group.
    */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());

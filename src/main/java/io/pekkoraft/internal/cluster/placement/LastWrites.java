@@ -16,9 +16,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Finds the time of the last committed write (of an event or a durable state) in the log of a
- * replica, which may be on this node or on another. The lookup works even while the replica's group
- * has no leader.
+ * Finds the time of the last write (of an event or a durable state) in the log of a replica that is
+ * known to be committed. The replica may be on this node or on another. The lookup works even while
+ * the replica's group has no leader.
  *
  * <p>{@link RecoveryOperations} puts this time into the plan for a loss-of-quorum recovery, so that
  * the operator can see how recent the data of the surviving replica is. Such a recovery lets a
@@ -49,9 +49,9 @@ record LastWrites(
   }
 
   /**
-   * Returns the time of the last committed write in the log of the given peer. The result is empty
-   * if the last {@link #ENTRIES} log entries contain no such write, or if the peer's node does not
-   * respond. The future never fails.
+   * Returns the time of the given peer's last write that is known to be committed. The result is
+   * empty if the last {@link #ENTRIES} log entries contain no such write, or if the peer or its
+   * node does not respond. The future never fails.
    */
   CompletableFuture<Optional<Instant>> of(String group, PeerId peer) {
     var request = (group + "/" + peer).getBytes(UTF_8);

@@ -22,8 +22,9 @@ final class MachineChecks {
   private MachineChecks() {}
 
   /**
-   * Validates the name, state machine and settings of a machine group, and returns the state
-   * machine's factory together with the parsed settings.
+   * Validates the name and settings of a machine group, and returns the state machine's factory
+   * together with the parsed settings. A node that can store replicas also validates the state
+   * machine.
    *
    * @throws IllegalArgumentException if the name, the state machine or the settings are invalid
    */
@@ -38,8 +39,8 @@ final class MachineChecks {
     if (!values.snapshots().directory().equals(ofNode.snapshots().directory())
         || !values.wal().journalPluginId().equals(ofNode.wal().journalPluginId())) {
       // Reject a separate journal or snapshot directory. A node must be able to find the data of a
-      // replica, to move or delete it, even if the application has not initialized the state
-      // machine, and the node does not know the group's own settings in that case.
+      // replica, to move or delete it, even if the application has not called ClusterRaft.init for
+      // the group on that node. In that case, the node does not know the group's own settings.
       throw new IllegalArgumentException(
           "The machine group "
               + name

@@ -28,8 +28,9 @@ public interface MachineGroups {
   /**
    * Deletes a machine group and its data.
    *
-   * @param evenIfInUse true to delete the group even if the application has initialized its state
-   *     machine on some reachable node. Otherwise the deletion fails in that case
+   * @param evenIfInUse true to delete the group even if the application has registered its state
+   *     machine (see {@link #init}) on some reachable node. If false, the deletion of such a group
+   *     fails
    * @return completes with true if the group existed
    */
   CompletionStage<Boolean> delete(String name, boolean evenIfInUse);

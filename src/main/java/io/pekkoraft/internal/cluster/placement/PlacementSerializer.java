@@ -24,9 +24,9 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
  * The Pekko serializer for the commands and the state of the placement group, and for the gossip
- * with which the nodes exchange the placement table and reports on their own state. The format is
- * JSON. The placement table records which nodes hold the replicas of each Raft group, and the
- * placement group is the Raft group that stores this table.
+ * messages with which the nodes share their own state and the placement table. The format is JSON.
+ * The placement table records which nodes hold the replicas of each Raft group, and the placement
+ * group is the Raft group that stores this table.
  *
  * <p>Deserialization rejects a placement table whose format version is newer than this release
  * supports. Otherwise this node would drop the unknown fields when it writes the table back, either

@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param version the version of the placement table (the replicated record of which nodes hold the
  *     replicas). The version increases with each change
  * @param paused true if an operator has paused the moving of replicas and leaders
- * @param replicas the number of replicas that each group should have
+ * @param replicas the number of replicas that each group should have. The group that stores the
+ *     placement table may need more
  * @param replicasToChange the total number of replicas that still have to be added or removed until
  *     each group has its intended number
  * @param configuredReplicas the value of {@code pekko-raft.placement.replicas} on the reporting
@@ -21,10 +22,13 @@ import java.util.Optional;
  * @param dataDirs the data directories of all nodes (the directories in which they store their
  *     replicas), sorted by node name
  * @param moves the replicas that are being moved
- * @param balanced true if no further replica moves or leadership transfers are needed
+ * @param balanced true if no further replica moves or leadership transfers are needed, no machine
+ *     group (a Raft group that runs a state machine of the application) is being bootstrapped, and
+ *     every data directory that holds replicas is {@link State#UP}
  * @param withoutQuorum the names of the groups that have no leader and no quorum among the
- *     reachable nodes. The list is empty during the first 5 seconds after the reporting node has
- *     started, because the other nodes may not have had time to respond
+ *     reachable nodes, except for machine groups that are being bootstrapped. The list is empty
+ *     during the first 5 seconds after the reporting node has started, because the other nodes may
+ *     not have had time to respond
  */
 public record PlacementStatus(
     long version,

@@ -8,20 +8,21 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The readiness condition that checks whether this node can reach a quorum of the groups' peers.
- * Having a known leader is not sufficient, because a node may still receive the leader's messages
- * although it cannot send any messages itself.
+ * The readiness condition that checks whether this node can reach a quorum of the peers of the
+ * cluster's Raft groups. Having a known leader is not sufficient, because a node may still receive
+ * the leader's messages although it cannot send any messages itself.
  *
- * <p>A node is ready if it can reach a quorum of every event group. If that were the only way to be
- * ready, however, a single group without a quorum would remove all nodes from the load balancer,
- * and so make the healthy groups unavailable too. A node is therefore also ready if it can reach
- * both a quorum of at least one event group, and a majority of all data directories that hold
- * replicas of event groups. Requiring a majority of the directories excludes the nodes on the
- * minority side of a network partition.
+ * <p>A node meets the condition if it can reach a quorum of every event group. If that were the
+ * only way to meet it, however, a single group without a quorum would remove all nodes from the
+ * load balancer, and so make the healthy groups unavailable too. A node therefore also meets the
+ * condition if it can reach both a quorum of at least one event group, and a majority of all data
+ * directories that hold replicas of event groups. Requiring a majority of the directories excludes
+ * the nodes on the minority side of a network partition.
  *
- * <p>An event group is a Raft group that stores a share of the event store's entities, and a
- * machine group is a Raft group that runs a state machine of the application. The placement group
- * is the Raft group that records which nodes hold the replicas.
+ * <p>A data directory is the storage of one node. An event group is a Raft group that stores a
+ * share of the event store's entities, and a machine group is a Raft group that runs a state
+ * machine of the application. The placement group is the Raft group that records which nodes hold
+ * the replicas.
  */
 final class QuorumCondition {
   private QuorumCondition() {}

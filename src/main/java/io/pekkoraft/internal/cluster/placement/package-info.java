@@ -4,7 +4,7 @@
  * and the machine groups, which run state machines of the application.
  *
  * <p>{@code LocalPlacement} runs all replicas in one actor system. {@code ClusterPlacement}
- * distributes them over the data directories of a Pekko Cluster, as TiKV's placement driver does.
- * See docs/internals/placement.md.
+ * distributes them over the nodes of a Pekko Cluster, as TiKV's placement driver does. See
+ * docs/internals/placement.md.
  */
 package io.pekkoraft.internal.cluster.placement;

@@ -38,8 +38,8 @@ record DeletionMarker(String group, ChecksummedFile file) {
    * group's terms and log indexes, because applications may use these numbers as fencing tokens.
    *
    * @param id the id of the deleted group, whose peers may still run on other nodes. It is {@link
-   *     GroupId#NONE} if the id is unknown, or if the whole group ran in this JVM and so has no
-   *     peers elsewhere
+   *     GroupId#NONE} if the id is unknown, or if the whole group ran in an actor system that has
+   *     no connections to other nodes
    * @param highestNumber the highest term or log index of the deleted group that was stored on this
    *     node. It is 0 in a file that version 0.3.0 wrote
    */

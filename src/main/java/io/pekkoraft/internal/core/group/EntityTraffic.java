@@ -14,8 +14,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Counts, by entity type, the events and durable states that the application writes through this
- * library's Pekko Persistence plugins. A write is counted on the node that sends it. The failures
+ * Counts, by entity type, the writes of events and durable states that the application makes
+ * through this library's Pekko Persistence plugins. One call of the journal counts as one write,
+ * even if it contains several events. A write is counted on the node that sends it. The failures
  * and latencies are therefore those that the application sees, and the sum over all nodes counts
  * each write once. This class is thread-safe.
  */

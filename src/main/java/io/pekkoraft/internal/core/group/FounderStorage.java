@@ -10,8 +10,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * node that is not running. Restoring a backup creates new Raft groups, and uses this interface to
  * store their founding members (their initial peers) on the node.
  *
- * <p>{@link OfflineNode} writes real files, and the simulator has its own implementation. The
- * methods block.
+ * <p>{@link OfflineNode} writes real files, and tests have their own implementation. The methods
+ * block.
  */
 public interface FounderStorage extends AutoCloseable {
   /** Returns an actor system that has the library's serializers. */

@@ -46,8 +46,8 @@ final class JournalConfigCheck implements Extension {
 
   /**
    * Checks the configuration of the journal plugin that {@code settings} selects, unless it is the
-   * test kit's journal. Logs a warning, once for each plugin, if the plugin's circuit breaker is
-   * unsuitable.
+   * journal of Pekko's Persistence TestKit. Logs a warning, once for each plugin, if the plugin's
+   * circuit breaker is unsuitable.
    *
    * @throws IllegalArgumentException if the plugin's {@code replay-filter.mode} is not {@code
    *     fail}, or if the plugin is this library's replicated journal for persistent actors. That

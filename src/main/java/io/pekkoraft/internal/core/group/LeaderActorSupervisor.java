@@ -85,9 +85,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
-   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. If the actor
-   * has also failed on a follower's node, but only before this term, the leader may still transfer
-   * its leadership to that follower.
+   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. A leader
+   * normally does not transfer its leadership to a follower on whose node the actor keeps failing,
+   * but it may do so if those failures happened before this term.
    */
   private Term lastSuccess = Term.ZERO;
 

@@ -15,8 +15,8 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * Lets tools such as the dashboard observe the peers of this actor system. A registered listener is
- * notified of each message that a peer sends, and of each batch of entries that a leader applies. A
- * listener can also isolate a peer to simulate a network partition.
+ * notified of each message that a peer sends, and of each batch of entries that a leader has both
+ * appended and applied. A listener can also isolate a peer to simulate a network partition.
  *
  * <p>The peers call the listeners directly, so a listener must be thread-safe and must not block.
  */
@@ -92,7 +92,7 @@ public final class MessageListeners implements Extension {
 
   /**
    * Wraps the metrics of the peer {@code self}, so that the listeners see each batch of entries
-   * that the peer applies as the leader.
+   * that the peer appends and applies as the leader.
    */
   RaftMetrics observeMetrics(String group, PeerId self, RaftMetrics metrics) {
     return new ObservedMetrics(

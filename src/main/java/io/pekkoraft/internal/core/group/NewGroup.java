@@ -29,16 +29,17 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Describes a Raft group that is bootstrapped from existing data, either by restoring a backup or
- * after the former group has permanently lost its quorum. Creates the snapshot and the journal
- * events with which the founding members (the new group's initial peers) start.
+ * Describes a Raft group that is bootstrapped from a prepared journal, for example when a backup is
+ * restored or after the former group has permanently lost its quorum. Creates the snapshot and the
+ * journal events with which the founding members (the new group's initial peers) start.
  *
  * <p>The group has a new id, so no peer of the former group can take part in it. A founding member
  * belongs to the new group as soon as its journal contains the events from {@link #fromSnapshot} or
  * {@link #fromLog}.
  *
  * @param founders the initial configuration of the new group
- * @param former the id of the group that the new group replaces; see {@link
+ * @param former the id of the group that the new group replaces, or {@link GroupId#NONE} if there
+ *     is no such group or the new group is restored from a backup; see {@link
  *     PeerIdentity#formerGroup}
  */
 public record NewGroup(String name, GroupId id, Configuration founders, GroupId former) {

@@ -40,8 +40,9 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  *
  * <p>Each materialization starts a {@link SubscriberActor}, which fetches the next page of
  * notifications when the stream has demand and has emitted the previous page. The values are
- * deserialized one notification at a time, on the stream's thread. The materialized value completes
- * when the subscription is open. It holds the log index after which notifications are delivered.
+ * deserialized one notification at a time, on the stream's thread. The subscription is
+ * <em>open</em> once the group has answered the actor's initial request. The materialized value
+ * then completes with the log index after which notifications are delivered.
  */
 public final class NotificationSource<T>
     extends AbstractGraphStageWithMaterializedValue<

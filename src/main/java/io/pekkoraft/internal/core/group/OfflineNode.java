@@ -76,7 +76,7 @@ public final class OfflineNode implements FounderStorage {
   /**
    * Appends events to a peer's journal, and marks the peer as complete. A peer is
    * <em>incomplete</em> if its journal may have lost writes, and it then does not vote. The mark
-   * lets such a peer vote again.
+   * lets such a peer vote again. If {@code events} is empty, the mark is not written.
    *
    * @throws UncheckedIOException if the write fails, or is not confirmed in time
    */

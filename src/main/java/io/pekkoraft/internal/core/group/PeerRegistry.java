@@ -281,7 +281,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * Sends a request to a peer on any node.
    *
    * @return a future of the reply, which fails with a {@link java.util.concurrent.TimeoutException}
-   *     after {@code timeout}; empty if the peer cannot be reached
+   *     if no reply arrives within {@code timeout}; empty if the peer cannot be reached
    */
   <R> Optional<CompletableFuture<R>> ask(
       String group,
@@ -303,8 +303,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /**
    * Sends a request to a peer on any node, and passes the outcome to a callback.
    *
-   * @param callback called once, on {@code executor}, with the reply, or with a {@link
-   *     java.util.concurrent.TimeoutException} at the deadline
+   * @param callback called once, with the reply, or with a {@link
+   *     java.util.concurrent.TimeoutException} if no reply arrives by the deadline. It runs on
+   *     {@code executor}, unless the actor system has terminated
    * @return false if the peer cannot be reached, in which case the callback is not called
    */
   public <R> boolean ask(

@@ -145,12 +145,12 @@ public final class PeerStorage {
 
   /**
    * Checks that bootstrapping a group will not silently replace a lost group with an empty group.
-   * After the journal has lost writes, a group that has lost all its events looks exactly like a
-   * new group. Call this method only if all founding members (the group's initial peers) run on
-   * this node. Only the embedded journal is checked.
+   * After the embedded journal has lost writes, a group that has lost all its events looks exactly
+   * like a new group. Call this method only if all founding members (the group's initial peers) run
+   * on this node. Only the embedded journal is checked.
    *
-   * @throws IllegalStateException if no founding member has events, and the journal has detected a
-   *     loss of writes that no operator has accepted with {@code pekko-raft recover}
+   * @throws IllegalStateException if no founding member has events, and the embedded journal has
+   *     detected a loss of writes that no operator has accepted with {@code pekko-raft recover}
    */
   public static void requireNoLostGroup(
       ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {

@@ -28,7 +28,8 @@ public final class SimulatedRuntime extends Setup {
    * @param snapshots the snapshot storage of each peer on the node's simulated disk. This object
    *     adds and removes entries. Each storage must also implement {@link CommittedSnapshots}
    * @param emptyStore creates the storage for a peer that has no entry in {@code snapshots} yet
-   * @param journalLoss returns how many times the journal has lost its most recent writes
+   * @param journalLoss returns how many times the journal has detected a loss of its most recent
+   *     writes
    */
   public SimulatedRuntime(
       SplittableRandom random,

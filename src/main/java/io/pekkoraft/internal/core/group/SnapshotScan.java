@@ -11,9 +11,9 @@ import java.util.Optional;
 
 /**
  * Verifies the checksums of a list of snapshot files for the scrub, which is the background check
- * of stored data for corruption. Each call reads one chunk, so that the scrub can pause in between.
- * If a file cannot be read, the scan records the error, runs the file's {@code onDamage} callback
- * and continues with the next file.
+ * of stored data for corruption. Each call of {@link #readNext} reads one chunk, so that the scrub
+ * can pause in between. If a file exists but is corrupt or unreadable, the scan records the error,
+ * runs the file's {@code onDamage} callback and continues with the next file.
  */
 final class SnapshotScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;

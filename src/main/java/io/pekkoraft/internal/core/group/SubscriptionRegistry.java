@@ -61,7 +61,7 @@ public final class SubscriptionRegistry implements Extension {
   }
 
   /**
-   * Delays the commands that are proposed to {@code group} from now on until {@code opened} has
+   * Delays each command that is proposed to {@code group} after this call until {@code opened} has
    * completed.
    */
   void holdCommandsUntil(String group, CompletionStage<?> opened) {

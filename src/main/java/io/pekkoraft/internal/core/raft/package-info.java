@@ -58,9 +58,10 @@
  *   <li><em>Incarnations</em> and the check of each sender's incarnation. An incarnation identifies
  *       the life of a peer on one disk, so that the group can detect a peer that has lost its disk
  *       (thesis §3.8).
- *   <li>Limits on memory, and tuning that only changes when a message is sent or a timer expires:
- *       deferred sending to some followers, coalesced heartbeats, leader priorities and extended
- *       election timeouts.
+ *   <li>Limits on memory, and tuning that affects only timing. For example, a leader may delay the
+ *       entries for its slower followers, and a heartbeat may wait briefly to be combined with
+ *       messages of other groups.
+ *   <li>Leader <em>priorities</em>, a setting that states which peers are preferred as the leader.
  * </ul>
  */
 package io.pekkoraft.internal.core.raft;

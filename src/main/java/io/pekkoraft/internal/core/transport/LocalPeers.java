@@ -66,7 +66,7 @@ public interface LocalPeers {
    *
    * @param message creates the request, given the actor that receives the reply
    * @return a stage that completes with the reply or fails, at the latest after {@code timeout}, or
-   *     empty if the peer does not run on this node
+   *     empty if the peer does not run on this node or is about to be stopped
    */
   Optional<CompletionStage<Object>> askHere(
       String group, PeerId to, Function<ActorRef<Object>, ClientMessage> message, Duration timeout);

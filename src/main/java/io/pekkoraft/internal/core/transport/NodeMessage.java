@@ -141,7 +141,10 @@ public sealed interface NodeMessage {
    */
   record ServiceMessage(String from, String service, byte[] content) implements NodeMessage {}
 
-  /** Announces that the sending node is shutting down and will not answer new requests. */
+  /**
+   * Announces that the sending node is shutting down, so that the receiver treats it as
+   * unreachable.
+   */
   record NodeLeaving(String from, long uid) implements NodeMessage {}
 
   /**

@@ -19,8 +19,8 @@ import java.util.List;
  *     requests that it has already received
  * @param maxPending the maximum number of requests of one kind in flight. For example, requests to
  *     other nodes and requests from other nodes are counted separately
- * @param acceptNewcomers whether nodes that no {@link PeerLocator} lists may send requests to any
- *     group or service, and may announce the peers (group members) that they run
+ * @param acceptNewcomers whether nodes that no {@link PeerLocator} lists may send all kinds of
+ *     requests to this node, and may announce the peers (group members) that they run
  */
 public record NodeSettings(
     Duration pingInterval,

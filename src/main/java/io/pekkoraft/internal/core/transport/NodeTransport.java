@@ -24,7 +24,7 @@ public interface NodeTransport {
    */
   int MAX_OVERHEAD_BYTES = 32 * 1024;
 
-  /** The path of the setting that limits the size of a message, for use in error messages. */
+  /** The path of the setting that limits the size of a message. */
   String MAX_FRAME_SIZE = "pekko-raft.node.tcp.max-frame-size";
 
   /**
@@ -78,8 +78,9 @@ public interface NodeTransport {
    * @param bytes the approximate size of the message's content, which also determines its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
    *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 waits
-   *     in the same queue as requests, and so does not overtake them. The reply to that ping then
-   *     shows that the earlier requests are no longer in transit
+   *     in the same queue as each {@link NodeMessage.NodeRequest}, and so does not overtake these
+   *     requests. The reply to that ping then shows that the earlier requests are no longer in
+   *     transit
    */
   void send(Address node, NodeMessage message, int bytes);
 

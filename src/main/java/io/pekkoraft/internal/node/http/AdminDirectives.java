@@ -44,10 +44,10 @@ public abstract class AdminDirectives extends AllDirectives {
   }
 
   /**
-   * Matches and authorizes a POST request that returns the application's data and changes nothing.
-   * Unlike with {@link #adminPost}, the request is not recorded in the audit log. It is also
-   * allowed on a server that is configured to reject all changes, as Pekko Management's server can
-   * be.
+   * Matches and authorizes a POST request that does not count as a change, such as a read of the
+   * application's data. Unlike with {@link #adminPost}, the request is not recorded in the audit
+   * log. It is also allowed on a server that is configured to reject all changes, as Pekko
+   * Management's server can be.
    */
   protected final Route adminRead(Supplier<Route> inner) {
     return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));

@@ -13,8 +13,9 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Protects an HTTP server that has no admin token against DNS rebinding. A request is rejected if
- * its {@code Host} header is not a loopback name, a loopback address or a configured host name.
+ * Protects an HTTP server against DNS rebinding if the server has no admin token (the secret that
+ * admin requests must present). A request is rejected if its {@code Host} header is not a loopback
+ * name, a loopback address or a configured host name.
  *
  * <p>In a DNS rebinding attack, the host name of an attacker's web page resolves to 127.0.0.1, so
  * the browser lets the page send requests to this server. The {@code Host} header of those requests

@@ -12,9 +12,9 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * Rejects state-changing requests that come from web pages of another origin. This prevents
- * cross-site request forgery: through a browser on the same machine, any page could otherwise reach
- * a server that needs no token. The browser sends the page's origin in the {@code Origin} header
- * (RFC 6454 §7).
+ * cross-site request forgery: if the server requires no authentication, any page that is open in a
+ * browser on the server's machine could otherwise make changes. The browser sends the page's origin
+ * in the {@code Origin} header (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
   /** The HTTP methods that do not change state (RFC 9110 §9.2.1). */

@@ -20,8 +20,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  * configuration sections {@code pekko-raft.http} and {@code pekko-raft.tls}.
  *
  * @param token the token that admin requests must present, or empty if no token is required
- * @param allowedHosts the host names that are accepted in the {@code Host} header in addition to
- *     the loopback names. They are checked only if there is no token
+ * @param allowedHosts the host names that are accepted in the {@code Host} header, in addition to
+ *     the loopback names and the host on which the server listens. The header is checked only if
+ *     there is no token
  * @param tls the keys and certificates for HTTPS, or empty if connections are not encrypted
  * @param probesPort the port of a second server without TLS that serves only health checks and
  *     metrics, or 0 if there is no second server

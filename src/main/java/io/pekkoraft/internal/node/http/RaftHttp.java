@@ -47,13 +47,12 @@ public final class RaftHttp {
    *   <li>The send buffer is small. Linux would otherwise buffer megabytes for a client that has
    *       stopped reading, and a route that streams events would not notice the stalled client for
    *       minutes.
-   *   <li>A chunk may be as large as a whole body, because {@link RequestBodyLimit} limits the
-   *       body.
+   *   <li>The maximum chunk size is large, because {@link RequestBodyLimit} limits the whole body.
    *   <li>Headers are not parsed into their model classes. The routes check the text of headers
    *       such as {@code Authorization}, and parsing could change the text that the client sent.
    *   <li>Stream cancellation is delayed by 3 seconds. After a body is rejected, Pekko HTTP would
-   *       otherwise reset the connection within 100 ms. That is too soon for a node that is busy or
-   *       has just started to send the error response.
+   *       otherwise reset the connection within 100 ms. A node that is busy or has just started may
+   *       need longer than that to send the error response.
    * </ul>
    */
   private static final String SETTINGS =
@@ -104,7 +103,7 @@ public final class RaftHttp {
    * @param host the name or address on which the server listens
    * @param port the port on which the server listens, or 0 for any free port
    * @param maxBodyBytes the maximum size of a request body in bytes. A larger body is rejected with
-   *     status 413
+   *     status 413. The route {@code /raft/archive/undelete} has its own limit
    * @return the binding of the main server. The stage fails if either server cannot listen on its
    *     port, and the root cause of the failure gives the reason. For the probes port, the cause is
    *     a {@link ProbesBindException}

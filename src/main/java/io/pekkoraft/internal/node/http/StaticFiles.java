@@ -16,9 +16,9 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the static files of a web page, such as the console, from resources on the class path.
- * Browsers are told not to reuse cached files without asking the server, so that the scripts always
- * match the server's version.
+ * Serves the static files of a web page from resources on the class path. Browsers are told not to
+ * reuse cached files without asking the server, so that the scripts always match the server's
+ * version.
  */
 public final class StaticFiles extends AllDirectives {
   /**

@@ -17,13 +17,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
  * this class only to intervene, for example to empty a node before removing it. A node counts as
- * lost when it has not responded for {@code pekko-raft.placement.lost-after}.
+ * lost when it has not responded for {@code pekko-raft.placement.lost-after}, provided that a
+ * majority of the nodes with replicas still responds.
  *
  * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. Except for
  * {@link #recover}, the methods that make a change return a stage that fails with a {@link
- * io.pekkoraft.RaftException} if the placement group has no quorum. The stage fails with an {@link
- * IllegalStateException} if no placement has been stored yet, which first requires Pekko Raft to
- * start on enough nodes ({@code pekko-raft.placement.replicas}).
+ * io.pekkoraft.RaftException} if the placement group has no quorum. If the group has a quorum but
+ * has not stored a placement yet, the stage fails with an {@link IllegalStateException}. The first
+ * placement is stored after Pekko Raft has started on enough nodes ({@code
+ * pekko-raft.placement.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;
@@ -88,10 +90,11 @@ public final class PlacementAdmin {
 
   /**
    * Changes the number of replicas of all groups while the groups keep serving requests. This
-   * includes the placement group, except that it keeps at least five replicas in a large cluster.
-   * Each group gains or loses one replica at a time. A replica is not removed while the group's
-   * other replicas have no reachable quorum. {@link #status} is {@linkplain
-   * PlacementStatus#balanced balanced} only when the change is complete in all groups.
+   * includes the placement group. However, that group keeps at least five replicas if the event
+   * store has several Raft groups and at least five nodes can hold replicas. Each group gains or
+   * loses one replica at a time. A replica is not removed while the group's other replicas have no
+   * reachable quorum. {@link #status} is {@linkplain PlacementStatus#balanced balanced} only when
+   * the change is complete in all groups.
    *
    * @param replicas the new number, from 1 to 9. Three replicas tolerate the failure of one node,
    *     and five tolerate the failure of two nodes

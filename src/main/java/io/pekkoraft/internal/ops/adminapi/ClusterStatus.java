@@ -128,7 +128,7 @@ public record ClusterStatus(
 
     /**
      * Returns true if the node is not {@link #down}, and either is in the state {@code UP} or
-     * {@code DRAINING} or still holds replicas.
+     * {@code DRAINING} (its replicas are being moved away) or still holds replicas.
      */
     public boolean isUp() {
       return !down
@@ -145,8 +145,9 @@ public record ClusterStatus(
    * @param retainedBytes the uncompressed size of the writes that the node keeps until they have
    *     been fetched. They are kept for another node that is copying a replica, for a backup, or
    *     for the archive (the continuous backup)
-   * @param full whether the disk has less free space than {@code
-   *     pekko-raft.event-store.min-free-space}
+   * @param full whether the node's event store has found less free space than {@code
+   *     pekko-raft.event-store.min-free-space}. The value stays true until the free space exceeds
+   *     that setting by a small margin
    * @param damage descriptions, in full sentences, of corrupt data on the node that has not been
    *     repaired yet
    * @param outvoted the subdirectories that hold replicas whose data differed from that of the
@@ -248,7 +249,8 @@ public record ClusterStatus(
 
   /**
    * Returns the overall health of the cluster. Problems whose {@link Problem.Severity severity} is
-   * below {@code ERROR}, and the problems of individual peers, do not affect the result.
+   * below {@code ERROR}, and the problems of individual peers, affect the result only if they
+   * change the {@link GroupState} of a group.
    */
   public Condition condition() {
     if (!problems(Problem.Kind.CLUSTER_SPLIT).isEmpty()) {

@@ -8,7 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * An estimate of when the oldest deletion happened whose data this node has not yet erased from its
+ * An estimate of the time of the oldest deletion whose data this node has not yet erased from its
  * files. Deleted data must be erased within a configured deadline. {@link ErasureJob} uses the
  * estimate to decide when to start erasing, and to report a missed deadline.
  *
@@ -25,8 +25,9 @@ import java.util.Optional;
  *
  * <p>If a deletion's timestamp is in the future, its age is <em>unknown</em>. The deadline may then
  * be near, so the node assumes a deletion time that makes the erasure due within minutes (see
- * {@link ErasureSchedule#assumedDeletionTime}). When the event store cannot trust the time of a
- * deletion, it deliberately records a future timestamp to cause such an early erasure.
+ * {@link ErasureSchedule#assumedDeletionTime}). If {@link ClusterClock} did not trust the time at
+ * which a deletion happened, for example just after a clock jump, the event store deliberately
+ * records a future timestamp to cause such an early erasure.
  *
  * @param pending the wall-clock timestamps of the deletions, as recorded by the event store
  * @param firstSeenAt when the node first saw a deletion that it has not erased yet

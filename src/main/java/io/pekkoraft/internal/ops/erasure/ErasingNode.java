@@ -39,8 +39,8 @@ record ErasingNode(
   }
 
   /**
-   * Runs work that would take too long for one step of the {@link ErasureJob} on the blocking
-   * dispatcher, and wakes the job when the work has succeeded.
+   * Runs work on the blocking dispatcher, and wakes the {@link ErasureJob} when the work has
+   * succeeded. Use this method for work that would take too long for one step of the job.
    */
   <T> CompletableFuture<T> inBackground(Supplier<T> work) {
     var result = CompletableFuture.supplyAsync(work, RaftDispatchers.blocking(system));

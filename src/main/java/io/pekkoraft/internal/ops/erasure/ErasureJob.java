@@ -140,7 +140,7 @@ final class ErasureJob implements BackgroundJob {
       return Progress.absent("It has not received the erasure request, or has restarted since.");
     }
     // Require another pass if the node has received a replica since the pass started, because that
-    // replica may have been copied from a node that had not erased yet.
+    // replica may have been copied from a node that had not yet erased the deleted data.
     request.erased = request.erased.filter(it -> it.containsAll(ErasurePass.holdings(node)));
     return request.erased.isPresent()
         ? Progress.ERASED

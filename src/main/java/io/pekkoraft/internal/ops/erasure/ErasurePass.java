@@ -266,8 +266,8 @@ final class ErasurePass {
    *
    * <p>This method does not empty the quarantine itself. The scrub deletes each quarantined
    * database, and does so only when the database's group has a quorum of intact replicas. However,
-   * the scrub keeps a database whose data differed from the majority, so that an operator can
-   * examine it. This method therefore releases those databases for deletion.
+   * the scrub keeps databases whose data differed from the majority of their group's replicas, so
+   * that an operator can examine them. This method therefore releases those databases for deletion.
    */
   private Next emptyQuarantine(Patience patience) {
     var quarantine = node.store().quarantine();

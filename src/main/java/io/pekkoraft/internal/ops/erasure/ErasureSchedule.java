@@ -151,7 +151,7 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /**
    * Returns true if an unfinished copy of a replica has made no progress for so long that a pass
-   * may delete its files.
+   * may delete the copy's files.
    */
   boolean isStalled(Instant lastProgress, Instant now) {
     return now.isAfter(lastProgress.plus(stallTimeout()));

@@ -68,8 +68,8 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
 
   /**
    * Returns the range of records that this peer has in the node's write-ahead log (WAL). Returns
-   * empty if the peer stores its log through another journal plugin, which does not expose its
-   * records.
+   * empty if the peer has no records there, for example because it stores its log through another
+   * journal plugin.
    */
   Optional<StoredEvents> records() {
     var persistenceId = PeerPersistence.persistenceId(group, id);
@@ -97,8 +97,8 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
   }
 
   /**
-   * Returns the persistence ids whose deleted data is already hidden from readers, but whose keys
-   * have not all been removed from the database yet. The peer first catches up with its group.
+   * Returns the persistence ids whose deleted data is already hidden from readers, but still has
+   * keys in the database that can be removed now. The peer first catches up with its group.
    */
   CompletionStage<List<String>> unswept() {
     return catchUp()

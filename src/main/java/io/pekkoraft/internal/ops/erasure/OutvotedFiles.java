@@ -39,7 +39,7 @@ public final class OutvotedFiles {
    * Creates the instance for this node, and registers the service that handles release requests
    * from other nodes.
    *
-   * @param own this node's quarantine, or empty if this node stores no files
+   * @param own this node's quarantine, or empty if this node does not store replicas
    */
   public OutvotedFiles(Placement placement, Optional<Quarantine> own, Executor blocking) {
     this.placement = placement;
@@ -60,8 +60,9 @@ public final class OutvotedFiles {
   }
 
   /**
-   * Releases the outvoted files of the named node for deletion, and returns their directories. The
-   * stage fails with an {@link IllegalArgumentException} if no node with that name is running.
+   * Releases the outvoted files of the named node for deletion, and returns their directories. In a
+   * cluster, the stage fails with an {@link IllegalArgumentException} if no node with that name is
+   * running.
    */
   public CompletionStage<Released> release(String name) {
     if (placement.operations().isEmpty()) {

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * conditions, in this order:
  *
  * <ol>
- *   <li>The deleted events have been swept. The store sweeps them only when the offset of each
- *       projection has passed them, or when the time limit for retaining them has expired.
+ *   <li>The deleted events have been swept. The store normally sweeps them only when the offset of
+ *       each projection has passed them, or when the time limit for retaining them has expired.
  *   <li>No view has left a deleted event unprocessed, either because it was told to skip the event
  *       or because the event was swept before the view could read it (see {@link RemainingRows}).
  *   <li>The old rows of rebuilt views, and the rows of dropped views, have been swept. A rebuild
@@ -57,7 +57,8 @@ final class ProjectionWait {
   /**
    * The offset (the position in the order of all writes to the event store) up to which deletions
    * are waited for. It is the newest offset at the time of the first successful read, and then
-   * stays fixed, so that later deletions cannot prolong the wait.
+   * stays fixed, so that later deletions cannot prolong the wait. A wait for one entity uses this
+   * offset only if the erasure is forced.
    */
   private CompletableFuture<Long> awaitedTo =
       CompletableFuture.failedFuture(
@@ -217,7 +218,7 @@ final class ProjectionWait {
    * Returns a sentence for the operator, followed by a space, if the projection's stored state
    * shows that it cannot catch up without intervention. Otherwise returns the empty string. The
    * state shows this if the projection is paused, or if one of its instances was rejected: the
-   * instance may not start, because events that it has yet to read have been swept.
+   * instance may not start, for example because events that it has yet to read have been swept.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

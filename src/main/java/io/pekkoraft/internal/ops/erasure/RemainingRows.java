@@ -69,8 +69,8 @@ final class RemainingRows {
   /**
    * Creates the check for one erasure request.
    *
-   * @param entity the namespace-qualified persistence id whose rows are of interest, or empty for
-   *     the rows of all deleted events
+   * @param entity the persistence id whose rows are of interest, including the prefix of its
+   *     namespace (tenant), or empty for the rows of all deleted events
    */
   RemainingRows(Optional<String> entity, Duration timeout) {
     this.entity = entity;
@@ -173,8 +173,8 @@ final class RemainingRows {
    * <p>For a durable state, the result is true if the skipped change was itself the deletion, which
    * is stored as an entry without a payload. If nothing is found at the offset, a later update or
    * deletion has replaced the skipped change. The projection receives that later change at a new
-   * offset, so the skip does not count. If the sources include both events and states, an entry
-   * that is not found is assumed to be a deleted event.
+   * offset, so the skip does not count. If the projection reads both events and durable states, an
+   * entry that is not found is assumed to be a deleted event.
    */
   private CompletionStage<Boolean> isDeleted(
       SkipRecord skip, List<Feed> sources, EventClient client) {

@@ -38,8 +38,8 @@ final class ReplicaPass {
 
   /**
    * The states of the erasure of one replica, in the order in which they run. The text of each
-   * state names what the pass waits for in the status for the operator, with the group's name in
-   * place of {@code %s}.
+   * state tells the operator what the pass is waiting for. The group's name replaces {@code %s} in
+   * that text.
    */
   private enum State {
     RECEIVING_COPY("a copy of %s from another node"),
@@ -283,7 +283,7 @@ final class ReplicaPass {
    * erasure of the database. A large deletion hides its data immediately, but removes the keys over
    * many batches of writes.
    *
-   * @param ids the persistence ids whose deleted data currently still has keys
+   * @param ids the persistence ids whose deleted data still has keys that can be removed now
    */
   private State onUnswept(List<String> ids) {
     var left = unswept.orElse(ids).stream().filter(Set.copyOf(ids)::contains).toList();

@@ -1,6 +1,6 @@
 /**
- * Removes the bytes of deleted data from the files of a node, which is called an <em>erasure</em>.
- * A deletion alone only hides the data from readers.
+ * Implements <em>erasure</em>, which removes the bytes of deleted data from the files of a node. A
+ * deletion alone only hides the data from readers.
  *
  * <p>{@code NodeErasure} is the entry point on each node. {@code ErasureJob} decides when to erase,
  * {@code ErasurePass} rewrites the files, and {@code ClusterErasure} forwards an operator's request

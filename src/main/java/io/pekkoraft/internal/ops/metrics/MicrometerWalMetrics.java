@@ -12,8 +12,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Records the metrics of the node's write-ahead log (WAL) with Micrometer. The WAL stores the Raft
- * logs, and is called "journal" in the meter names. This factory is used if {@code
- * pekko-raft.monitoring.metrics} selects {@code micrometer}.
+ * logs, and is called "journal" in the meter names. The setting {@code
+ * pekko-raft.monitoring.metrics} controls whether this factory is used.
  */
 public final class MicrometerWalMetrics implements WalMetrics.Factory {
   /**

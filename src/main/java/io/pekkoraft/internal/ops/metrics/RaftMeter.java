@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The library's own Micrometer meters, with their names, units and descriptions. In Prometheus,
- * names have underscores instead of dots, counters end in {@code _total}, and timers are histograms
- * in seconds.
+ * names have underscores instead of dots, counters end in {@code _total}, and Micrometer timers are
+ * histograms in seconds.
  *
  * <p>In the descriptions, a <em>view</em> is a read model that is kept in the event store and
- * filled by a projection. The <em>timers</em> of a state machine are the replicated timers that it
- * has started.
+ * filled by a projection. A <em>timer</em> of a state machine is a command that the state machine
+ * has scheduled for a later time.
  */
 public enum RaftMeter {
   COMMANDS("commands", "Commands and session requests that a leader has appended to its log."),

@@ -168,11 +168,11 @@ public final class CleanupRun {
     try {
       return consequences.report(store.await(CompletionStages.all(results)));
     } catch (RaftException failure) {
-      // If the call consists of several writes, some of them may have succeeded, although the
-      // failure may state that it had no effect. After such a failure, the command-line tool would
-      // retry the page on another node, which would see new versions for the changed entities and
-      // wrongly report them as skipped. Report an unknown outcome instead. With RESET_NUMBERS, even
-      // one entity needs two writes: the deletion and the reset.
+      // If the call consists of several writes, some of them may have succeeded, even if the
+      // exception states that nothing was changed. After such an exception, the command-line tool
+      // would retry the page on another node, which would see new versions for the changed entities
+      // and wrongly report them as skipped. Report an unknown outcome instead. With RESET_NUMBERS,
+      // even one entity needs two writes: the deletion and the reset of its sequence numbers.
       var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
       if (hasSeveralWrites) {
         throw new OutcomeUnknown(
@@ -295,9 +295,8 @@ public final class CleanupRun {
   }
 
   /**
-   * Returns true if the store holds anything for this id that the cleanup can delete. With the
-   * option {@code RESET_NUMBERS}, this includes the sequence number or revision that remains from
-   * an earlier deletion of the entity.
+   * Returns true if the entity exists. With the option {@code RESET_NUMBERS}, it also returns true
+   * if a sequence number or revision remains from an earlier deletion of the entity.
    */
   private boolean isStored(IdSummary id) {
     return id.exists()

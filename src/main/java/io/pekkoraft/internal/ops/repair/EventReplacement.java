@@ -49,8 +49,8 @@ public record EventReplacement(
    *
    * @return a report of the change, with its risks and notes. The report contains no change if the
    *     event already has the new payload
-   * @throws IllegalStateException if the event does not exist, or has neither the expected old
-   *     payload nor the new payload
+   * @throws IllegalStateException if the event does not exist at the given offset, or has neither
+   *     the expected old payload nor the new payload
    */
   public RepairReport run(ActorSystem<?> system, EntityChanges store, boolean isPreview) {
     var entity = store.await(store.inspect(id));

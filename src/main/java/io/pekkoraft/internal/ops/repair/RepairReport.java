@@ -33,9 +33,9 @@ public record RepairReport(List<Change> changes, List<String> notes) {
   /**
    * The change that a repair makes to the data of one persistence id.
    *
-   * @param version an opaque token that identifies the data that was stored for the persistence id
-   *     when the change was planned. It is used to detect writes between the preview and the
-   *     repair. Its format may change
+   * @param version an opaque token that identifies the data that the preview or the repair found
+   *     for the persistence id. It is used to detect writes between the preview and the repair. Its
+   *     format may change
    * @param description a human-readable description, such as {@code delete events 1 to 100}
    * @param risks sentences that describe the harm that the change could cause, for example that the
    *     entity could no longer recover

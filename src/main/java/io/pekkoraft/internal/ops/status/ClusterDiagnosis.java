@@ -145,14 +145,14 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * Warns about nodes whose disk is filling up with a single replica of an event group (a group
-   * that stores a share of the entities). Adding nodes cannot relieve such a disk, because only
-   * whole replicas are moved between nodes. The operator must enlarge the disks, or move to a store
-   * with more groups.
+   * Warns about nodes whose disk is filling up with a single replica of an event group (a Raft
+   * group that stores a share of the replicated journal's entities). Adding nodes cannot relieve
+   * such a disk, because only whole replicas are moved between nodes. The operator must enlarge the
+   * disks, or move the data to a journal with more groups.
    *
-   * <p>The warning is raised as soon as the data takes more than half of the available space,
-   * because such a remedy takes days, and because re-creating a replica from another node needs
-   * room for a second copy.
+   * <p>The warning is raised as soon as the data is larger than the free space, because such a
+   * remedy takes days, and because re-creating a replica from another node needs room for a second
+   * copy.
    */
   private void checkGrowth() {
     var crowded =

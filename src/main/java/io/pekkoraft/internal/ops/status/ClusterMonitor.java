@@ -36,9 +36,10 @@ import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The extension that collects the {@link ClusterStatus} for the web console, the {@code ctl}
- * command and the metrics. It can be used on any node. It also responds to the requests with which
- * other nodes ask for the disk usage and traffic of this node. This class is thread-safe.
+ * The extension that collects the {@link ClusterStatus} for the web console, the command-line tool
+ * ({@code pekko-raft ctl}) and the metrics. It can be used on any node. It also responds to the
+ * requests with which other nodes ask for the disk usage and traffic of this node. This class is
+ * thread-safe.
  */
 public final class ClusterMonitor implements Extension {
   private static final ExtensionKey<ClusterMonitor> ID = new ExtensionKey<>(ClusterMonitor::new);
@@ -61,7 +62,8 @@ public final class ClusterMonitor implements Extension {
    * @param roster supplies the known nodes, by name
    * @param placement supplies the status of the assignment. The result is empty if this node is not
    *     part of a cluster, or does not know the assignment yet
-   * @param store empty in a cluster that does not run the event store
+   * @param store empty in a cluster that does not run the event store (this library's storage for
+   *     Pekko Persistence)
    */
   @InternalApi
   public record Placed(
@@ -191,7 +193,8 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Registers the service through which other nodes request the {@link NodeUsage} of this node.
-   * This method is called repeatedly, because the transport may start after this extension.
+   * This method is called repeatedly, because {@link RaftNode}, which receives these requests, may
+   * start after this extension.
    */
   private void serveOtherNodes() {
     RaftNode.find(system)

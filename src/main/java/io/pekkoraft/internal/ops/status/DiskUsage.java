@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Measures the size of this node's data directory (the directory that holds all data that the node
- * stores) and the free space on its disk, for the cluster status.
+ * Measures the size of this node's {@linkplain DataDirectory data directory} and the free space on
+ * its disk, for the cluster status.
  */
 final class DiskUsage {
   private DiskUsage() {}

@@ -14,7 +14,8 @@ import java.util.Optional;
  * <p>The record is sent as JSON. Unknown fields are ignored, so that nodes with different library
  * versions can read it.
  *
- * @param openToAnyone true if the node's Pekko Raft port accepts connections without mutual TLS
+ * @param openToAnyone true if the node's Pekko Raft port accepts connections without mutual TLS and
+ *     is not bound to a loopback address
  * @param disputedGroups the groups in which the node's scrub (the background verification of stored
  *     data) has found that the replicas differ and that no majority of them agrees
  * @param lateScrub advice for the operator, present if one pass of the scrub takes longer than the

@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 record QueryUsage(String query, int readers, long lagMillis) {
   /**
    * The maximum number of feeds that a node reports. The limit is needed because an application may
-   * have a separate namespace, and therefore separate feeds, for each tenant.
+   * have separate feeds for each of its tenants.
    */
   private static final int MAX_FEEDS = 100;
 

@@ -326,8 +326,9 @@ final class StatusCollector {
   /**
    * Returns a name for the node of a peer whose data directory the placement does not list, such as
    * a peer that the application has spawned itself. A node that already has a name in this status
-   * keeps it. Any other node is named after the peer, unless the group runs only on this node. In
-   * that case, the result is the configured name of this node.
+   * keeps it. Any other node is named after the peer, unless the network transport knows no peers
+   * of the group. In that case, the peer runs on this node, and the result is the configured name
+   * of this node.
    */
   private String nameOfNode(String group, PeerId peer) {
     var hasLocator = transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent();

@@ -13,9 +13,10 @@ import java.util.stream.Stream;
  * The reports in which nodes describe the projection instances that they have started. An instance
  * is the part of a projection that has one {@code ProjectionId}.
  *
- * <p>The event store records the offset of an instance and whether the instance is paused. Only the
- * nodes can observe whether it is running or failing. {@link ProjectionMonitor} therefore collects
- * these reports, and derives instance states and problems from them.
+ * <p>The event store (the library's replicated storage for Pekko Persistence) records the offset of
+ * an instance and whether the instance is paused. Only the nodes can observe whether the instance
+ * is running or failing. {@link ProjectionMonitor} therefore collects these reports, and derives
+ * instance states and {@linkplain Problem problems} from them.
  *
  * @param silentNodes the nodes that have not responded. Any instance may be running on these nodes
  */

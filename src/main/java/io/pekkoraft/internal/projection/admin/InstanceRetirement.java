@@ -28,9 +28,8 @@ import org.apache.pekko.Done;
  * until a time limit expires (several days by default), which delays the erasure of the data from
  * disk.
  *
- * @param state the state of the served build (the offsets and rows that are currently in use), with
- *     all instances. The retirement fails if the instance has made progress since this state was
- *     read
+ * @param state the projection's stored state that is currently in use, with all instances. The
+ *     retirement fails if the instance has made progress since this state was read
  * @param key the key of the instance's {@code ProjectionId}
  */
 public record InstanceRetirement(StoredProjection stored, ProjectionState state, String key) {

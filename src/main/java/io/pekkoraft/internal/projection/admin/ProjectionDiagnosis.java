@@ -33,10 +33,10 @@ import java.util.stream.Stream;
  * the state in the event store (offsets, pauses, and the events that the projection has skipped
  * instead of processing them) with the reports of the nodes about running and failing instances.
  *
- * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
- * since a rebuild started. A rebuild processes all events again. While a view (a set of tables that
- * a projection fills) is being rebuilt, the status describes two builds: the served build, which
- * readers use, and the build that the rebuild is filling.
+ * <p>A <em>view</em> is a set of tables that a projection fills. A <em>rebuild</em> processes all
+ * events again. A <em>build</em> consists of the offsets and table rows of a projection since it
+ * was created or since a rebuild started. While a view is being rebuilt, the status describes two
+ * builds: the served build, which readers use, and the build that the rebuild is filling.
  *
  * @param showsData true if the status may include text that could reveal application data, such as
  *     exception messages and tags
@@ -88,11 +88,11 @@ record ProjectionDiagnosis(
       InstanceReports own,
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    // Omit stored instances that an operator has retired, or whose slices other instances have
-    // taken over. Also omit an instance for which the store has recorded neither the tags or slices
-    // that it reads nor an offset. Such an instance may never have run, for example because the
-    // store refused to register it. If the deployment that added the instance is rolled back, the
-    // instance would otherwise be shown as stopped forever.
+    // Omit stored instances that no longer run according to an operator (`ctl retire`), or whose
+    // slices other instances have taken over. Also omit an instance for which the store has
+    // recorded neither the tags or slices that it reads nor an offset. Such an instance may never
+    // have run, for example because the store refused to register it. If the deployment that added
+    // the instance is rolled back, the instance would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())

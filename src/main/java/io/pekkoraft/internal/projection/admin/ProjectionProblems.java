@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 /**
  * Derives problems for the cluster status from the status of one projection.
  *
- * <p>Deleting an event at first only hides it. The store physically removes the event later. It
- * delays the removal for a projection that has not processed the event yet, but only for a limited
- * time.
+ * <p>Deleting an event at first only hides it. The event store physically removes the event later.
+ * It delays the removal for a projection that has not processed the event yet, but only for a
+ * limited time.
  *
  * <p>There are three kinds of problems:
  *
@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  *       application nor an operator has accepted the loss.
  *   <li>A stopped or paused instance delays the physical removal of deleted events. An instance is
  *       the part of a projection that has one {@code ProjectionId}.
- *   <li>A secondary index of the projection's tables could not be computed for some rows.
+ *   <li>The projection keeps a read model in the event store, and a secondary index of that model
+ *       could not be computed for some rows.
  * </ul>
  *
  * Problems about failing instances come from {@link InstanceReports} instead, because they must be

@@ -94,9 +94,10 @@ public record ProjectionSkips(
 
   /**
    * Orders an instance to skip the event at an offset. The returned stage completes when the
-   * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
-   * is not failing on that event and the event is not listed as skipped, or if the instance does
-   * not skip the event within the timeout.
+   * instance has recorded the skip, or without an order if the event has already been skipped. It
+   * fails with an {@link IllegalStateException} if the instance is not failing on that event and
+   * the event has neither a pending order nor a listed skip. It also fails if the instance does not
+   * skip the event within the timeout.
    *
    * @param key the key of the instance's {@code ProjectionId}
    */
@@ -194,8 +195,8 @@ public record ProjectionSkips(
 
   /**
    * Returns true if the instance has carried out the skip order, and false if the order is still
-   * pending. The stage fails if the order can no longer take effect, for example because the
-   * instance has processed the event successfully.
+   * pending. The stage fails if it finds that the order can no longer take effect, for example
+   * because the instance has processed the event and now fails on another one.
    */
   private CompletionStage<Boolean> isFollowed(long build, String key, String offset) {
     // Read the failing offset first and the stored order last. With the reads reversed, the

@@ -5,7 +5,8 @@ import java.util.Optional;
 
 /**
  * An entry in the list of skips that is shown to operators. It describes either an event that a
- * projection has passed over without processing it, or an explicit move of an instance's offset.
+ * projection has passed over without processing it, or an explicit move of the offset of a
+ * projection instance (the part of a projection that has one {@code ProjectionId}).
  *
  * @param instance the key of the instance's {@code ProjectionId}
  * @param offset the offset of the event, as text. For {@link Reason#MOVED}, the new offset of the
@@ -15,8 +16,8 @@ import java.util.Optional;
  *     example because the event has been deleted or is not from this event store
  * @param sequenceNr the sequence number of the event, or the revision of a durable state. Empty in
  *     the same cases as {@code persistenceId}
- * @param cause the class name of the exception that caused the skip. The message of the exception
- *     appears only in the log. Empty for {@link Reason#MOVED}
+ * @param cause the class name of the exception that caused the skip, without the exception's
+ *     message. Empty for {@link Reason#MOVED}
  */
 public record SkippedEvent(
     String instance,
@@ -37,8 +38,8 @@ public record SkippedEvent(
     /** An operator requested the skip with {@code ctl skip} or {@code ProjectionAdmin.skip}. */
     OPERATOR,
     /**
-     * The event could not be deserialized, and is listed in the query plugin's setting {@code
-     * skip-unreadable}, which names the events that queries may skip in that case.
+     * The event or durable state could not be deserialized, and the setting {@code skip-unreadable}
+     * of the query plugin or of the durable state plugin lists it as one that queries may skip.
      */
     SETTING,
     /**

@@ -4,8 +4,7 @@
  * ProjectionReader} reads the rows of a view and the events that a projection has skipped (passed
  * without processing them), even on a node that does not have the application's classes.
  *
- * <p>The public {@code ProjectionAdmin}, the HTTP routes and the metrics use this package. It needs
- * no optional dependency.
+ * <p>The public {@code ProjectionAdmin}, the HTTP routes and the metrics use this package.
  */
 @NullMarked
 package io.pekkoraft.internal.projection.admin;

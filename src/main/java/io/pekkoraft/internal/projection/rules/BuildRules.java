@@ -45,8 +45,8 @@ final class BuildRules {
 
   /**
    * The key of the record that marks the projection as needing a sweep. The value of that record is
-   * the next key to delete, so that a batch does not have to scan over the keys that earlier
-   * batches have deleted.
+   * the key at which the sweep continues, so that a batch does not have to scan over the keys that
+   * earlier batches have deleted.
    */
   private final byte[] sweepMark;
 

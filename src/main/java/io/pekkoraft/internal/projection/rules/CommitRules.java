@@ -42,11 +42,11 @@ import java.util.stream.Collectors;
  * that changes rows of the view. A view is a set of tables in the event store that the projection
  * fills.
  *
- * <p>A handler runs on its own node and holds no locks. Its commit succeeds only if the offsets,
- * rows and key ranges that it has read are unchanged. For example, if two instances read the same
- * counter row and both increment it, the second commit fails with {@code CONFLICT}, and that
- * instance has to read the row again. The view is therefore the same as if the handlers had run one
- * after the other and had processed each event once.
+ * <p>The projection's handler holds no locks. Its commit succeeds only if the offsets, rows and key
+ * ranges that it has read are unchanged. For example, if two instances read the same counter row
+ * and both increment it, the second commit fails with {@code CONFLICT}, and that instance has to
+ * read the row again. The view is therefore the same as if the handlers had run one after the other
+ * and had processed each event once.
  *
  * <p>This class also applies a <em>backfill</em>, which adds the existing rows to a new secondary
  * index. In this file, a <em>run</em> is one execution of a projection instance, from its start
@@ -276,8 +276,8 @@ final class CommitRules {
 
   /**
    * Returns true if the transaction has read or would change a row that was written with a higher
-   * view version. Such a commit is rejected, because an older release drops the fields that it does
-   * not know, even from a row that it only copies or moves.
+   * view version. Unless it comes from an operator, such a commit is rejected, because an older
+   * release drops the fields that it does not know, even from a row that it only copies or moves.
    *
    * <p>The check applies only while the view records a higher version than that of the transaction.
    * An operator resets the recorded version with {@code ProjectionAdmin.rollBack}, after which the

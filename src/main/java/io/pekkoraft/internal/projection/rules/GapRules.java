@@ -11,10 +11,11 @@ import java.util.function.BiFunction;
 import org.apache.pekko.Done;
 
 /**
- * Handles the requests that update the {@link ProjectionGap} of a build (the offsets and rows of a
- * projection since its creation or a rebuild). Deleted events stay in the store for a while before
- * they are physically removed. A build has a <em>gap</em> if such events were removed before the
- * build had processed them.
+ * Handles the requests that update the {@link ProjectionGap} of a build. A <em>build</em> is one
+ * pass of a projection over the events. It begins when the projection is created, or when a
+ * <em>rebuild</em> makes the projection process all events again. Deleted events stay in the store
+ * for a while before they are physically removed. A build has a <em>gap</em> if such events were
+ * removed before the build had processed them.
  *
  * <p>There are three requests:
  *
@@ -27,8 +28,9 @@ import org.apache.pekko.Done;
  *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
  *       offset of the store's latest write just before the build first reads that tag or type. The
  *       build still reads the earlier events, except those of entities that an operator had by then
- *       deleted as a whole by naming their ids. It receives no event of such an entity, so it has
- *       no partial history of it, and the missing events are not a gap. See {@link SourceStarts}.
+ *       deleted as a whole with a command such as {@code delete-entity}. The build receives no
+ *       event of such an entity, so it never sees a partial history, and the missing events are not
+ *       a gap. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {
@@ -61,7 +63,7 @@ record GapRules(StoredBuild build) {
 
   /**
    * Returns the {@link RequestDecision} that updates the gap record of a build. The record is
-   * updated only for the build that readers currently use, the build that a rebuild is filling, or
+   * updated only for the projection's current build, the build of a rebuild that is in progress, or
    * the build that the next rebuild will start. For any other build, nothing is written.
    *
    * @param number the build number

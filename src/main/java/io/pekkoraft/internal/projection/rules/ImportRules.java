@@ -6,9 +6,10 @@ import io.pekkoraft.internal.store.schema.RequestDecision;
 import org.apache.pekko.Done;
 
 /**
- * Stores the state of a projection that is imported from an export file, including its instances
- * and offsets. The request does nothing if the projection already exists. The rows of the
- * projection's view (the tables that it fills) are imported afterwards, by separate commits.
+ * Handles the request that stores the state of a projection from an export file, including the
+ * projection's instances and offsets. The request does nothing if the projection already exists.
+ * The rows of the projection's view (the tables that it fills) are imported afterward, by separate
+ * requests.
  */
 record ImportRules(StoredBuild build) {
   RequestDecision<Done> importProjection(ImportProjection request) {

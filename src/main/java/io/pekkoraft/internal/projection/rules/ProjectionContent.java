@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 /**
  * Reads the states, view rows and skipped events of the projections that one Raft group of the
  * event store holds, in order to export them. A view is a set of tables that a projection fills. A
- * skipped event is one that it has deliberately not processed. {@link GroupContent} does the same
- * for the entities.
+ * skipped event is an event that a projection has deliberately not processed. {@link GroupContent}
+ * does the same for the entities.
  */
 public record ProjectionContent(ReadHandle handle) {
   /**
@@ -49,9 +49,9 @@ public record ProjectionContent(ReadHandle handle) {
   }
 
   /**
-   * Returns the content in which all accepted changes of the projection's view are visible. This is
-   * needed because a change that is too large for one Raft command is first stored in pieces, and
-   * is applied to the rows only later.
+   * Returns the content as if any unfinished large change of the projection's view had been applied
+   * completely. A change that is too large for one Raft command is first stored in pieces, and is
+   * applied to the rows only later.
    */
   private ProjectionContent whole(String projection) {
     return new ProjectionContent(LargeChangeRules.withWholeChanges(projection, handle));

@@ -39,8 +39,9 @@ import org.apache.pekko.Done;
  * the group's leader.
  *
  * <p>This class selects the build that a request names, and passes the request to the rules class
- * that is responsible for it. A <em>build</em> consists of the offsets and rows of a projection
- * since it was created or since a rebuild started.
+ * that is responsible for it. A projection can fill tables in the event store. A <em>build</em>
+ * consists of the offsets and table rows that a projection has stored since it was created or since
+ * a rebuild started.
  *
  * <p>A projection stores its changed rows and its new offsets together, in a <em>commit</em>. A
  * commit that is too large for one Raft command is applied in several batches. Its remaining
@@ -71,8 +72,8 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
 
   /**
    * Performs one step of a projection's background work. The step applies the next batch of an
-   * unfinished large commit if there is one. Otherwise it deletes keys of builds that are no longer
-   * needed, for example because a rebuild has replaced them.
+   * unfinished large commit if there is one. Otherwise it deletes stored data of builds that are no
+   * longer needed, for example because a rebuild has replaced them.
    */
   private static RequestDecision<?> sweep(String name, ReadHandle store) {
     var served = StoredBuild.served(name, store);

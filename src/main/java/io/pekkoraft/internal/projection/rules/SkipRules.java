@@ -31,8 +31,8 @@ record SkipRules(ProjectionKeys keys, ReadHandle store) {
   }
 
   /**
-   * Adds the skips of a commit to the batch that contains the commit's offsets, so that both are
-   * stored atomically.
+   * Adds skips to the batch that stores the projection's new offsets, so that the skips and the
+   * offsets are stored atomically.
    */
   void add(List<SkipRecord> skips, boolean hasView, Mutations.Builder batch) {
     if (skips.isEmpty()) {
@@ -49,7 +49,7 @@ record SkipRules(ProjectionKeys keys, ReadHandle store) {
       var key = keys.skip(skip);
       var value = ProjectionRecords.encode(skip);
       if (store.get(key).isPresent()) {
-        continue; // Already listed: an at-least-once handler has received the envelope again.
+        continue; // Already listed, so do not count the skip again.
       } else if (summary.hasRoomFor(value.length)) {
         batch.put(key, value);
         summary = summary.plusListed(value.length);

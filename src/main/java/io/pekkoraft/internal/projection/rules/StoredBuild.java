@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one build of a projection from the data of an event group (a Raft group of the event
- * store). Classes such as {@link ProjectionRules} use it to handle requests that read or change a
+ * Reads one build of a projection from the data of the Raft group that stores the projection.
+ * Classes such as {@link ProjectionRules} use this class to handle requests that read or change a
  * projection, such as a request to store its offsets or to pause it.
  *
  * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and is
  * identified by the key of that id.
  *
- * <p>A {@code StoredBuild} serves one request. It caches what it has read, so it must not be used
- * after the store has changed.
+ * <p>A {@code StoredBuild} is used for one request. It caches what it has read, so it must not be
+ * used after the store has changed.
  */
 final class StoredBuild {
   private final String name;

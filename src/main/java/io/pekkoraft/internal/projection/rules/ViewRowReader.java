@@ -59,10 +59,11 @@ final class ViewRowReader {
   /**
    * A row as it is stored under its key.
    *
-   * @param revision a number that increases whenever a commit writes the row
+   * @param revision a number that increases whenever the row's value is set
    * @param indexKeys the keys of the row in the secondary indexes. They are stored with the row so
    *     that its index entries can be removed when the row changes
-   * @param version the version of the view in the application release that wrote the row
+   * @param version the version that the application declared for the view (see {@code
+   *     View.withVersion}) when it wrote the row
    */
   record Stored(long revision, Payload value, List<Bytes> indexKeys, int version) {
     static Stored decode(byte[] value) {
@@ -107,8 +108,8 @@ final class ViewRowReader {
 
   /**
    * Returns the encoded row with the given key, or empty if there is no such row. Rows are looked
-   * up one at a time, because RocksDB's {@code multiGet} looks up each absent key twice, which
-   * makes it slower for this purpose.
+   * up one at a time, because the RocksDB implementation of {@link ReadHandle#multiGet} looks up
+   * each absent key twice.
    */
   Optional<byte[]> lookUp(String key) {
     return store.get(keys.row(key));
@@ -256,7 +257,7 @@ final class ViewRowReader {
 
   /**
    * A row that a scan has found. Its key and its value are decoded only on demand, because counting
-   * rows needs neither.
+   * rows usually needs neither.
    */
   private final class Match {
     final Bytes position;

@@ -34,11 +34,11 @@ import java.util.Optional;
  * is not behind. If the last such entry is 820, the reader waits until the instance has committed
  * 820.
  *
- * <p>This class sees only the data of the Raft group that stores the view. It leaves the decision
- * to the reader's node if the feeds may have entries in other Raft groups. It also does so if the
- * view is not behind, but may lack events. For example, the projection may have <em>skipped</em> an
- * event on which its handler failed, or an event may have been deleted before the projection read
- * it.
+ * <p>This class sees only the data of the Raft group that stores the view. If other Raft groups
+ * would have to be searched for unprocessed entries, this class leaves the decision to the reader's
+ * node. It also does so if the view is not behind, but may lack events. For example, the projection
+ * may have <em>skipped</em> an event on which its handler failed, or an event may have been deleted
+ * before the projection read it.
  */
 final class WaitRules {
   /**

@@ -32,8 +32,9 @@ import org.apache.pekko.Done;
  */
 final class CollectionDelay implements ReadPacing {
   /**
-   * The maximum length of a pause. Pauses end at multiples of this interval, so that the instances
-   * on a node resume together and can share their requests.
+   * The maximum length of a pause. A pause ends at the next multiple of this interval at the
+   * latest, so that the instances on a node resume together and can share their requests for new
+   * events.
    */
   static final Duration INTERVAL = Duration.ofMillis(100);
 

@@ -29,16 +29,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Advances the stored offset of an idle {@link ProjectionRun} (one execution of a projection
- * instance) past entries that never reach its handler. A run is <em>idle</em> if it has no
- * uncommitted envelopes. An <em>entry</em> is a stored event or durable state. The application's
- * source reads entries with queries of the event store, and turns them into envelopes. An entry
- * produces no envelope if an adapter or a filter in the source drops it, or if it belongs to the
- * slices of another instance.
+ * instance) past entries that never reach its handler. A run <em>commits</em> an envelope by
+ * storing the envelope's offset, and is <em>idle</em> if it has no uncommitted envelopes. An
+ * <em>entry</em> is a stored event or durable state. The application's source reads entries with
+ * queries of the event store, and turns them into envelopes. An entry produces no envelope if an
+ * adapter or a filter in the source drops it, or if it belongs to the slices of another instance.
  *
  * <p>Without this class, such entries would count as unprocessed until the next envelope is
- * committed. The status would show a lag, and readers that wait for the projection's view (its
- * tables in the event store) to catch up would keep waiting. The store would also keep deleted
- * events for longer, because it retains them for a projection that has not processed them yet.
+ * committed. The projection's status would show a lag, and readers that wait for the projection's
+ * view (its tables in the event store) to catch up would keep waiting. The store would also keep
+ * deleted events for longer, because it retains them for a projection that has not processed them
+ * yet.
  *
  * <p>An entry that a query has read but that has not arrived at the run may have been dropped, but
  * it may also still be inside a {@code mapAsync} stage of the application. The offset is therefore
@@ -132,8 +133,7 @@ final class DroppedEntries {
   /**
    * Receives the projection's stored state, which the {@link InstanceActor} polls periodically.
    * While the run is idle, some of these calls start a search for unprocessed entries. The search
-   * is a stale read, which needs no quorum, and it leads to a trial only if it finds entries that
-   * no earlier search has found.
+   * is a stale read, which needs no quorum. If it finds such entries, a trial may start.
    */
   void observe(ProjectionState state) {
     actor.tell(new Observed(state));
@@ -238,8 +238,9 @@ final class DroppedEntries {
                   Simple.STORE_SILENT,
                   () -> {
                     // The trial has failed because the store was unavailable. Reset searchedTo so
-                    // that the next search may start a trial for the same entries. Otherwise only a
-                    // new write would trigger another trial, and an idle store has no writes.
+                    // that the next search may start a trial for the same entries. Otherwise a
+                    // search would start no trial until a new entry is written, which may never
+                    // happen.
                     searchedTo = 0;
                     return patient(lastRead);
                   })
@@ -247,8 +248,8 @@ final class DroppedEntries {
     }
 
     /**
-     * The phase that stores {@code end} as the offset, unless the run has received an envelope
-     * since the trial started.
+     * The phase that stores {@code end} as the offset. It skips the write if the run has received
+     * an envelope since the trial started, has already reached {@code end}, or is stopping.
      *
      * <p>This write cannot race with a commit of the run. The phase sets {@link #saved} before it
      * checks whether the run has uncommitted envelopes, and the run registers an envelope as

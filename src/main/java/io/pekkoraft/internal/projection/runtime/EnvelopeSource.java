@@ -20,12 +20,13 @@ import scala.jdk.javaapi.OptionConverters;
 /**
  * A common representation of Pekko's Java and Scala {@code SourceProvider}, so that the code that
  * runs a projection does not have to distinguish between the two APIs. It also holds the options
- * that determine how a new instance starts.
+ * that determine how a new instance of the projection starts. A projection has one instance for
+ * each {@code ProjectionId}.
  *
  * @param provider the source provider that the application has passed
  * @param open opens the stream of envelopes, given a function that reads the stored offset
  * @param initialOffset supplies the offset at which an instance starts if it has never stored an
- *     offset
+ *     offset. It is ignored if the projection was rebuilt, that is, restarted from the first event
  * @param acceptsGap true if an instance may start even though some events that it would have to
  *     read have been deleted and are no longer stored
  */

@@ -35,8 +35,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The actor that manages the life cycle of one projection instance. It starts a {@link
  * ProjectionRun} (one execution of the instance's stream and handler), and starts another run when
- * necessary, until Pekko's {@code ProjectionBehavior} stops the instance. Each phase is a behavior.
- * The usual transitions are:
+ * necessary, until Pekko's {@code ProjectionBehavior} stops the instance. The <em>stored state</em>
+ * is the {@link ProjectionState} that the event store keeps for the projection.
+ *
+ * <p>Each phase of the actor is a behavior. The usual transitions are:
  *
  * <pre>
  * phase       waits for                            next phase

@@ -16,9 +16,9 @@ import java.util.Optional;
  * a change is called a <em>directive</em>.
  *
  * <p>A projection may fill a <em>view</em>, which is a set of tables in the event store. A
- * <em>build</em> consists of the projection's offsets and the view's rows since the projection was
- * created or since a rebuild started. Dropping or rebuilding a projection leads to a higher build
- * number.
+ * <em>rebuild</em> makes the projection process all events again. A <em>build</em> consists of the
+ * projection's offsets and the view's rows since the projection was created or since a rebuild
+ * started. Dropping (removing) or rebuilding a projection leads to a higher build number.
  */
 final class InstanceDirectives {
   /**
@@ -61,7 +61,8 @@ final class InstanceDirectives {
 
   /**
    * Returns true if a directive has been issued since the instance last started. The directives are
-   * a rebuild, a drop, an order to skip an event, a pause, a resume and a rollback. A rollback
+   * a rebuild, a drop, an order to skip an event, a pause, a resume and a rollback. The start of a
+   * view's rebuild does not count for the actor that keeps updating the old build. A rollback
    * lowers the stored version number of the view, so that an older release of the application may
    * write to the view again. A resume counts even if the instance is not paused, so that an
    * operator can restart a failed instance without waiting for its back-off delay.
@@ -99,9 +100,9 @@ final class InstanceDirectives {
   }
 
   /**
-   * Returns true if the state {@code now} is missing a write that the instance has already seen.
-   * This happens if the state was read from a replica that is behind, or if the write has been
-   * lost.
+   * Returns true if the state {@code now} is missing a build, a pause, a resume or an offset that
+   * the instance has already seen. This happens if the state was read from a replica that is
+   * behind, or if a write has been lost.
    *
    * @param offsets the offsets that the instance has read or committed since it last started
    */

@@ -14,8 +14,9 @@ import org.apache.pekko.projection.ProjectionId;
 
 /**
  * Tracks the commits and failures of one projection instance across all its runs. A <em>run</em> is
- * one execution of the instance, from a start until it stops or fails. The projection status shows
- * this information, and the back-off before a restart depends on it.
+ * one execution of the instance, from a start until it stops or fails. A run <em>commits</em>
+ * envelopes by storing their offsets. The projection status shows this information, and the
+ * back-off before a restart depends on it.
  *
  * <p>Only the {@link InstanceActor} accesses an object of this class, so it is not thread-safe.
  */
@@ -43,10 +44,7 @@ final class InstanceProgress {
   record EnvelopeFailed(Throwable cause, String place, String offset, boolean endsRun)
       implements Event {}
 
-  /**
-   * Reports that background work of the run, such as filling an index, has failed. The run
-   * continues.
-   */
+  /** Reports that background work of the run has failed. The run continues. */
   record UpkeepFailed(Throwable cause) implements Event {}
 
   /**

@@ -129,9 +129,9 @@ final class KafkaCheck {
 
   /**
    * Fails if a partition has been truncated to before its processed offset, or if its topic has
-   * been re-created. Before it fails, the method records in the event store that the projection has
-   * missed records, because the loss can no longer be detected once the new partition has grown
-   * past the old offset.
+   * been re-created since this run first saw it. Before it fails, the method records in the event
+   * store that the projection has missed records, because the loss can no longer be detected once
+   * the new partition has grown past the old offset.
    *
    * @param processedTo the offset of the last processed record, by partition name
    */

@@ -36,9 +36,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * rebalance, the source may deliver a partition from its beginning, or from an outdated offset that
  * another instance has since moved past. The source then repeats envelopes that have already been
  * processed. The revisions do not prevent a second commit for them, because this run may already
- * know the latest revision. The run therefore drops envelopes that are not beyond the
- * <em>position</em> of their partition, which is the latest delivered offset or else the stored
- * offset.
+ * know the latest revision. The run therefore drops envelopes whose offsets are numbers and are not
+ * beyond the <em>position</em> of their partition, which is the latest delivered offset or else the
+ * stored offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the
@@ -132,8 +132,9 @@ final class KnownOffsets {
    * Updates the offsets of partitions from the stored state. Other instances may have advanced the
    * partitions that this run is about to take over or to get back in a rebalance.
    *
-   * @throws IllegalStateException if an operator has set the offset of a partition. The run must
-   *     then restart, because the source might not continue from the new offset by itself
+   * @throws IllegalStateException if an operator has set the offset of a partition since this run
+   *     last read that offset. The run must then restart, because the source might not continue
+   *     from the new offset by itself
    */
   synchronized void learnPartitions(ProjectionState state) {
     for (var offset : state.offsets()) {
@@ -322,7 +323,7 @@ final class KnownOffsets {
   /**
    * Returns what a run must commit after it has processed the envelopes with the given offsets.
    *
-   * @param run the number that identifies the run
+   * @param run the number that identifies the run, or 0 if an operator sets the offsets
    */
   synchronized List<StoredOffset> after(Stream<Object> offsets, long run) {
     var latest = new LinkedHashMap<Name, Object>();

@@ -55,8 +55,8 @@ public abstract class ProcessingStrategy<E> {
 
     /**
      * Receives the projection's stored state periodically after the handler has started, so that
-     * the strategy can do background work such as filling an index. The method is not called again
-     * until the returned stage has completed.
+     * the strategy can do background work such as filling a secondary index of a view. The method
+     * is not called again until the returned stage has completed.
      */
     default CompletionStage<Done> observe(ProjectionState state) {
       return CompletableFuture.completedStage(Done.done());

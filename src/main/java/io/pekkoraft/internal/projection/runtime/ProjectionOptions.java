@@ -47,8 +47,10 @@ record ProjectionOptions<E>(
      * Returns a flow that collects elements into batches, which are limited by the number of
      * envelopes and the duration.
      *
-     * @param isUrgent returns true for an element that must not wait for further elements, such as
-     *     a skipped envelope whose offset should be stored immediately
+     * @param isUrgent returns true for an element that counts as a full batch, such as a skipped
+     *     envelope whose offset should be stored early. Such an element closes the batch of earlier
+     *     elements, if there is one, and then waits for the next element or the duration. Otherwise
+     *     it does not wait for further elements
      */
     <T> Flow<T, List<T>, NotUsed> flow(Predicate<T> isUrgent) {
       return envelopes == 1

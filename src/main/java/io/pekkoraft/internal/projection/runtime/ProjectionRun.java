@@ -75,17 +75,17 @@ import scala.concurrent.ExecutionContextExecutor;
  *   <li>When the stream has drained and the handler's last call has returned, it stops the handler.
  * </ol>
  *
- * A run belongs to one <em>build</em>, that is, to the offsets and rows that the projection has had
- * since it was created or since a rebuild started. The rows belong to the projection's
- * <em>view</em>, a set of tables in the event store, if the projection has a view. The run also
- * records in the store which <em>feeds</em> its source reads. A feed is the ordered sequence of
- * events, durable state changes or persistence ids that a query reads, such as all events with one
- * tag. If a source reads by slices, the store records which instance <em>owns</em> each slice, and
- * one instance can take over slices from another.
+ * A projection may fill a <em>view</em>, which is a set of tables in the event store. A run belongs
+ * to one <em>build</em>, that is, to the offsets and view rows that the projection has had since it
+ * was created or since a rebuild started. A <em>rebuild</em> lets the projection process all events
+ * again, in a new build. The run also records in the store which <em>feeds</em> its source reads. A
+ * feed is the ordered sequence of events, durable state changes or persistence ids that a query
+ * reads, such as all events with one tag. If a source reads by slices, the store records which
+ * instance <em>owns</em> each slice, and one instance can take over slices from another.
  *
  * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
  * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
- * stage into a normal completion, lets the stream drain, and fails afterwards.
+ * stage into a normal completion, lets the stream drain, and fails afterward.
  *
  * <p>The stream and all steps run on {@link #executor}, because they call the application's code.
  * {@link RunState} lists the states of a run and the threads that change them. This class is
@@ -254,10 +254,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Checks that the instance may start to read the given feeds. It may not if it would miss deleted
-   * events, unless the application or an operator accepts that (see {@link GapDetector}). The feeds
-   * are checked one at a time, because the check of one feed may store such an acceptance, which
-   * then also covers the next feed.
+   * Checks that the instance may start to read the given feeds. The check fails, for example, if
+   * the instance would miss deleted events, unless the application or an operator accepts that (see
+   * {@link GapDetector}). The feeds are checked one at a time, because the check of one feed may
+   * store such an acceptance, which then also covers the next feed.
    */
   private CompletionStage<Done> admit(List<Feed> feeds) {
     var admitted = CompletableFuture.completedStage(Done.done());
@@ -694,8 +694,9 @@ final class ProjectionRun<O, E> {
 
   /**
    * Checks with a {@link SourceTrial} whether the source currently delivers no envelope after the
-   * given offset. The returned stage completes with true if it delivers none. The offset is passed
-   * to the source without a check of its type.
+   * given offset. The returned stage completes with true only if the source has read to the end of
+   * its feeds without delivering an envelope. The offset is passed to the source without a check of
+   * its type.
    */
   @SuppressWarnings("unchecked")
   CompletionStage<Boolean> deliversNothingAfter(Object offset) {

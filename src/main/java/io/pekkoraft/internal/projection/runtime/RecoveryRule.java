@@ -17,8 +17,8 @@ import scala.jdk.javaapi.DurationConverters;
  *
  * @param retries the maximum number of retries for one envelope
  * @param delay the delay before each retry
- * @param skips true if the envelope is skipped after the last retry, false if the projection's run
- *     fails
+ * @param skips true if the strategy is to skip the envelope after the last retry (but see {@link
+ *     #skipsAfter}), false if it is to fail the projection
  */
 record RecoveryRule(int retries, Duration delay, boolean skips) {
   /**

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
  * projection can still process them. The aim is that a projection processes either all or none of
  * an entity's events (see {@link SourceStarts}).
  *
- * <p>A <em>build</em> consists of the offsets and rows that a projection has stored since it was
- * created or since its last rebuild began. A start is stored once per build, so usually only the
- * first run of a build has to send a request to the store. This class is thread-safe.
+ * <p>A <em>build</em> is one pass of a projection over the events, which begins when the projection
+ * is created or rebuilt. A start is stored once per build, so usually only the first run of a build
+ * has to send a request to the store. This class is thread-safe.
  */
 final class RunStarts {
   private final GapDetector.Beginning beginning;

@@ -42,8 +42,8 @@ final class RunState<E> {
      */
     REGISTERING,
     /**
-     * The run is registered and may write to the store. If the instance is new, the run stores the
-     * initial offset in this phase.
+     * The run is registered and may write to the store. If the instance is new and its source
+     * provides an initial offset, the run stores that offset in this phase.
      */
     STORING_INITIAL_OFFSET,
     /**

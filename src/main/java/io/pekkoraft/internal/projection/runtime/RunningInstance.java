@@ -46,8 +46,9 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
   private final ExecutionContextExecutor executor;
 
   /**
-   * The actors of the instance, one for each {@link BuildSelector}. An instance of a view has two
-   * actors, so that one can fill a rebuild while the other keeps the served rows up to date.
+   * The actors of the instance, one for each {@link BuildSelector}. If the projection has a view,
+   * there are two actors, so that one can run a rebuild while the other keeps the served rows up to
+   * date.
    */
   private final List<InstanceActor.Handle> actors;
 

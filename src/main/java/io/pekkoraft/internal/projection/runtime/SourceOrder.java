@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The source <em>merges</em> queries, and one query delivers offset 10 while the other has
- *       not reached offset 5 yet. The queries of this event store report their positions to this
- *       class, so envelope 10 is rejected when it arrives.
+ *       not reached offset 5 yet. The event store's queries report their positions to this class,
+ *       so envelope 10 is rejected when it arrives.
  *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. A restart
  *       after the commit of the first envelope would lose the second, so this class rejects the
  *       second envelope. The first must then not be committed either. {@link Lookahead} therefore
@@ -99,7 +99,8 @@ final class SourceOrder {
 
   /**
    * True if the source contains a current (not live) query of durable states. Such a query gives
-   * the same offset to all states that changed while it ran, so equal offsets are not a violation.
+   * the same offset to the states that change after it has started but before it has reached them,
+   * so equal offsets are not a violation.
    */
   private boolean hasCurrentStates;
 
@@ -210,9 +211,9 @@ final class SourceOrder {
   private void verifySameOffset(ReceivedEnvelope<?> next) {
     // Accept an equal offset in three cases:
     // 1. The envelope is a part of an event that an event adapter has split. Unlike a split in the
-    // source, this is safe. The event store normally gives each part an offset of its own. If it
-    // has too few, the remaining parts share the event's offset minus one. A restart after that
-    // offset reads the event again, so no part is lost.
+    // source, this is safe. The event store normally gives each part an offset of its own. If there
+    // are more parts than available offsets, the remaining parts share the event's offset minus
+    // one. A restart after that offset reads the event again, so no part is lost.
     // 2. The source has a current query of durable states (see hasCurrentStates).
     // 3. The projection is at-most-once, and may therefore lose an envelope.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {

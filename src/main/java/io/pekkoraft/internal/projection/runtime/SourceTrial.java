@@ -54,8 +54,8 @@ final class SourceTrial<O, E> implements QueryObserver {
 
   /**
    * Runs the check. The result is true only if the source has read all stored entries and completed
-   * without an envelope. This method calls the application's code, so it must be called on the
-   * run's executor.
+   * without an envelope. Envelopes that fail the source's offset verification are not counted. This
+   * method calls the application's code, so it must be called on the run's executor.
    */
   CompletionStage<Boolean> deliversNothing(EnvelopeSource<O, E> source) {
     var givingUp =

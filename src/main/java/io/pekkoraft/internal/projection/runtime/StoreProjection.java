@@ -109,10 +109,7 @@ public final class StoreProjection<O, E>
     return run(system, storedIn(system));
   }
 
-  /**
-   * Starts the projection. It accesses its data in the event store through {@code stored}, instead
-   * of through the actor system's default client.
-   */
+  /** Starts the projection, which accesses its data in the event store through {@code stored}. */
   public RunningProjection run(ActorSystem<?> system, StoredProjection stored) {
     return new RunningInstance<>(system, this, stored);
   }
@@ -155,7 +152,7 @@ public final class StoreProjection<O, E>
 
   @Override
   public <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
-    return Option.empty(); // Each run spawns the actor of its handler itself.
+    return Option.empty(); // Each ProjectionRun spawns the handler's actor itself.
   }
 
   @Override

@@ -33,8 +33,8 @@ import org.apache.pekko.stream.javadsl.Flow;
  * fills. One transaction commits both the offset and the handler's changes to the rows.
  *
  * <p>With separate commits, a crash between the two would either lose an envelope or apply it
- * twice. With a single commit, a restarted instance continues exactly after the last envelope that
- * the view reflects.
+ * twice. With a single commit, a restarted projection continues exactly after the last envelope
+ * that the view reflects.
  *
  * <p>The unit of work is a <em>step</em>, which is normally the handler call for one envelope. A
  * transaction normally contains the steps that arrived while the previous transaction was in
@@ -129,8 +129,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     final AtomicInteger waitingBatches = new AtomicInteger();
 
     /**
-     * The step that collects the parts of a split event until the last part arrives. The parts must
-     * be committed together, because the source cannot resume between them.
+     * The step that collects envelopes until one arrives after which the source can resume. The
+     * source cannot resume after a part of a split event that has no offset of its own (see {@link
+     * ReceivedEnvelope}).
      */
     Indivisible open = new Indivisible();
 
@@ -285,13 +286,13 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Starts a backfill, which adds the existing rows to new indexes, if the stored state requires
-     * one.
+     * Starts a backfill, which adds the existing rows to new indexes, if {@code state} shows that
+     * one is needed.
      *
      * <p>The application defines each index by a function that computes a row's index keys. {@link
      * #start} detects a changed function by comparing its results with the stored keys. The
-     * backfill must not begin before that comparison, because it rewrites the keys of all indexes
-     * and would thus hide the change.
+     * backfill rewrites the keys of all indexes and would thus hide the change, so it must not
+     * begin before that comparison.
      */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {
@@ -303,9 +304,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Runs the backfill page by page, and completes {@code ended} when it has finished or the run
-     * stops. The method passes one future along instead of chaining stages, because the chain would
-     * grow with the size of the view.
+     * Runs the backfill page by page, and completes {@code ended} when the backfill has finished or
+     * the {@link ProjectionRun} stops. The method passes one future along instead of chaining
+     * stages, because the chain would grow with the size of the view.
      */
     CompletionStage<Done> backfill(CompletableFuture<Done> ended) {
       writer

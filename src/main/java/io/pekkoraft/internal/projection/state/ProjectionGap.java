@@ -54,7 +54,7 @@ public record ProjectionGap(
 
   /**
    * An instance that was not allowed to start because of a gap, in a projection that fills a view.
-   * The application's reads of the view fail while the build that readers see has such a record.
+   * The application's reads of the view fail if the build from which they read has such a record.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param feed the tag or slice range that the instance would have read, and that is therefore

@@ -20,8 +20,8 @@ public final class ProjectionHolds {
 
   /**
    * Returns the holds of the given projections. The result is valid only for the deletions that
-   * happened before these states were read. A later deletion may affect a projection that has
-   * started since, and the result has no holds for that projection.
+   * happened before {@code projections} was read from the store. A later deletion may affect a
+   * projection that has started since, and the result has no holds for that projection.
    */
   public static DeletionHolds of(List<ProjectionState> projections) {
     var holds = new ArrayList<Hold>();

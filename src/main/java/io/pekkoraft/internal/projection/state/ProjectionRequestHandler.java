@@ -29,10 +29,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The visitor interfaces for the {@link ProjectionRequests} that read or change one projection.
- * They let the compiler check that the store handles every kind of these requests. A new kind of
- * request also needs an entry in {@code ProjectionRequestFormat}, and {@code RequestFormatTest}
- * fails until the entry exists.
+ * The visitor interfaces for the {@link ProjectionRequests} that read or change one projection. The
+ * interfaces let the compiler check that every kind of these requests is handled. A new kind of
+ * request also needs a serialization format in {@code ProjectionRequestFormat}, and {@code
+ * RequestFormatTest} fails until that format exists.
  */
 public final class ProjectionRequestHandler {
   private ProjectionRequestHandler() {}

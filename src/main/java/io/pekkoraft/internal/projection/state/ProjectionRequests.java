@@ -37,6 +37,7 @@ import org.apache.pekko.Done;
  *
  * <ul>
  *   <li>A <em>view</em> is a set of tables in the store that the projection of the same name fills.
+ *   <li>A <em>rebuild</em> makes a projection process all events again.
  *   <li>A <em>build</em> is the offsets and rows of a projection since it was created or since a
  *       rebuild started. Readers see the <em>served</em> build. A build is <em>discarded</em> when
  *       another build replaces it, when an operator <em>drops</em> (removes) the projection, or
@@ -45,7 +46,7 @@ import org.apache.pekko.Done;
  *       <em>run</em> of an instance lasts from one start to the next restart. Each <em>source</em>
  *       of an instance is a tag, or a slice range of an entity type, that the instance reads.
  *   <li>The <em>revision</em> of a stored offset or row is a number that increases whenever a
- *       commit writes that offset or row.
+ *       {@link Commit} writes that offset or row.
  *   <li>A <em>release</em> is one deployed version of the application.
  *   <li>An <em>event group</em> is one of the Raft groups of the event store.
  *   <li>A build has a <em>gap</em> if deleted events were physically removed before it had read
@@ -260,14 +261,11 @@ public final class ProjectionRequests {
      * <ul>
      *   <li>An operator sets an offset, which is marked by the run number 0. The offset may move
      *       backward, so that processed events count as unprocessed again.
-     *   <li>The commit may be the first or second write of an offset. An offset's revision counts
-     *       its writes, so the revision is then 1, 2 or {@link #ANY_REVISION}.
+     *   <li>The commit may be the first or second write of an offset, because the offset's revision
+     *       is 1, 2 or {@link #ANY_REVISION}. Such a write can show that the projection reads from
+     *       an external system such as Kafka, in which case waiting is pointless. See {@link
+     *       WaitGoal#hasForeignSource}.
      * </ul>
-     *
-     * An early write can show that the projection reads from an external system such as Kafka, in
-     * which case waiting is pointless. A projection that reads from this store registers a source
-     * before it writes any offset for the second time. It may write an offset once before that, to
-     * store the application's initial offset. See {@link WaitGoal#hasForeignSource}.
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -444,7 +442,7 @@ public final class ProjectionRequests {
 
   /**
    * Performs one step of a backfill, which adds the existing rows of a view to new indexes. The
-   * request replaces the index entries of the given rows, as many as fit in one batch, and skips
+   * request replaces the index entries of the given rows until it reaches a size limit, and skips
    * any row that has been written since it was read. The result is false if the state of the
    * indexes has changed or the build has been discarded.
    *
@@ -616,8 +614,9 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Lists the names of the projections in one event group that have discarded builds whose keys
-   * have not been physically removed yet. The list includes dropped projections.
+   * Lists the names of the projections in one event group that are marked for background work. That
+   * work deletes the keys of discarded builds, and finishes applying a commit that needs several
+   * Raft commands. The list includes dropped projections.
    *
    * @param slice any slice that belongs to the event group
    */
@@ -739,11 +738,11 @@ public final class ProjectionRequests {
 
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
-   * an offset that marks the current point in the store's order of writes. The build ignores every
-   * entity that an operator has deleted, or erased (also removed from the nodes' files), before
-   * that point, so the missing events of such an entity do not count as a gap (see {@link
-   * SourceStarts}). The request does nothing if that tag or entity type already has a start, if the
-   * build has already read from it, or if the build has been discarded.
+   * an offset that normally marks the current point in the store's order of writes. The build
+   * ignores every entity that an operator has deleted, or erased (also removed from the nodes'
+   * files), before that point, so the missing events of such an entity do not count as a gap (see
+   * {@link SourceStarts}). The request does nothing if that tag or entity type already has a start,
+   * if the build has already read from it, or if the build has been discarded.
    *
    * <p>Two tags can have different starts. If an entity has events under both tags and was deleted
    * between the two starts, the build receives only some of its events, which is a gap. Before it
@@ -960,8 +959,8 @@ public final class ProjectionRequests {
   public record RowSample(List<String> completeIndexes, List<RowChange> rows) {}
 
   /**
-   * Creates a projection with its instances and offsets, as part of an import. Later commits add
-   * the rows. The request does nothing if the projection exists.
+   * Creates a projection with its instances and offsets, as part of importing an export file of the
+   * event store. Later commits add the rows. The request does nothing if the projection exists.
    *
    * <p>The store keeps a build number even for a dropped projection, and dropping increases that
    * number. The request also does nothing if that build number differs from the build number in

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
  *     read them
  * @param formerSources the tags and entity types that the previous build read. They tell the store
  *     what this build has to read, even before its instances have started. They are recorded only
- *     if this build replaced the served build before any instance had started in it, as happens
- *     when a rebuild discards the old build at once
+ *     if this build became the served build before any of its instances had started to read. For
+ *     example, the rebuild of a projection without a view replaces the served build at once
  * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
  *     if there is no such build
  */
@@ -97,7 +97,7 @@ public record ProjectionState(
 
     /**
      * Returns the number for the next build. The number of a canceled rebuild is not reused,
-     * because commits of that rebuild may still arrive.
+     * because writes of that rebuild may still arrive at the store.
      *
      * <p>The result is odd if this build's number is even, and vice versa. Each instance of a
      * projection with a view runs two actors: one for the builds with even numbers, and one for the
@@ -201,8 +201,8 @@ public record ProjectionState(
    * The latest request to pause or resume a projection or an instance.
    *
    * @param at the position of the write that stored the request, in the order of all writes to the
-   *     event store, or 0 if there has been no request. Of two requests, the later has the higher
-   *     value
+   *     event store, or 0 if there has been no request. A request imported from an export file has
+   *     the value 1 or 2 instead. Of two requests, the later has the higher value
    */
   public record Pause(boolean isPaused, long at) {
     public static final Pause NEVER = new Pause(false, 0);
@@ -218,8 +218,8 @@ public record ProjectionState(
    *
    * @param key the key of the instance's {@code ProjectionId}
    * @param sources the queries of this store that the instance reads, such as tags or slice ranges.
-   *     Only a limited number of queries is listed individually. Empty if it reads another source,
-   *     such as Kafka
+   *     Only a limited number of queries is listed individually. The list is empty if the instance
+   *     reads an external source, such as Kafka
    * @param ownership the slices that the instance <em>owns</em>, which means that it records how
    *     far they are processed. The instance has one {@link Share} for each such range of slices
    * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no

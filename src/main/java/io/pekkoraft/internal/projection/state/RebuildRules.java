@@ -85,8 +85,8 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns the tags and slice ranges of the served build that no instance of its rebuild reads
-   * yet. The result is empty if no rebuild is in progress.
+   * Returns the tags and slice ranges of the served build that {@link SourcePositions#of} does not
+   * list for its rebuild yet. The result is empty if no rebuild is in progress.
    */
   public static List<Feed> unreadParts(ProjectionState served) {
     if (served.rebuilding().isEmpty()) {

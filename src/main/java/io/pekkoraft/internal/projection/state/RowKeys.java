@@ -52,10 +52,10 @@ public final class RowKeys {
   }
 
   /**
-   * Returns the <em>failure key</em> of an index. If the values of a row for that index cannot be
-   * computed, the row gets this index key in place of its regular keys for the index. A failure key
-   * starts with a zero byte, so it is outside the key range of every index. Like any index key, it
-   * is removed when the row is rewritten or deleted.
+   * Returns the <em>failure key</em> of an index. This index key marks a row whose regular keys for
+   * that index could not be computed or were too large. A failure key starts with a zero byte, so
+   * it is outside the key range of every index. Like any index key, it is removed when the row is
+   * rewritten or deleted.
    */
   public static Bytes failureKeyOf(String index) {
     return Bytes.wrap(RecordOutput.utf8('\0' + index + '\0'));

@@ -7,11 +7,12 @@ import java.util.Optional;
 
 /**
  * A reference to an envelope that a projection has skipped, that is, passed without processing it.
- * The store keeps a list of these records for operators. Each record is stored in the same commit
- * that advances the projection's offset past the envelope.
+ * The event store (this library's storage for Pekko Persistence) keeps a list of these records for
+ * operators. Each record is stored in the same commit that advances the projection's offset past
+ * the envelope.
  *
- * <p>A record contains neither the payload nor the message of an exception, so erasing an entity's
- * data does not require a change to the list.
+ * <p>A record contains neither the envelope's payload nor an exception message, so erasing an
+ * entity's data does not require a change to the list.
  *
  * @param instance the key of the projection instance
  * @param offset the offset of the envelope, in the text form that operators see in the projection's
@@ -19,10 +20,10 @@ import java.util.Optional;
  * @param cause the class name of the exception, or an empty string for {@link Reason#MOVED}
  * @param at the time of the skip, in milliseconds since 1970
  * @param event the identity of the event, which stays available after the event is deleted. Empty
- *     if the envelope does not come from this store, or if version 0.3.0 of this library wrote the
- *     record. It can also be empty if the application buffers the source. An instance identifies an
- *     envelope by comparing its offset with that of the event that the store's query has emitted
- *     last, and with a buffer, the query may already have emitted a later event
+ *     for {@link Reason#MOVED}, if the envelope does not come from the event store, or if version
+ *     0.3.0 of this library wrote the record. It can also be empty if the application buffers the
+ *     source, because an envelope is matched only against the last event that the store's query has
+ *     emitted
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A summary of the envelopes that a projection has skipped (passed without processing them) since
- * it was created or rebuilt. It also holds the operators' pending requests to skip an envelope. The
- * store adds a {@link SkipRecord} to a list for each skip. Once the list has reached its size
- * limit, further skips are only counted.
+ * A summary of the envelopes that a projection has skipped (left unprocessed) since the projection
+ * was created or rebuilt. The summary also holds the operators' pending requests to skip an
+ * envelope. The event store adds a {@link SkipRecord} to a list for each skip. Once the list has
+ * reached its size limit, further skips are only counted.
  *
  * @param count the total number of skips
  * @param listed the number of skips that are stored in the list
@@ -27,7 +27,7 @@ public record SkipSummary(
 
   /**
    * The maximum total size of the listed records, which is limited because the list is read with
-   * one request. With long keys or offsets, the list reaches this limit before {@link #MAX_LISTED}.
+   * one request. If the records are large, the list reaches this limit before {@link #MAX_LISTED}.
    */
   private static final int MAX_LISTED_BYTES = 256 << 10;
 

@@ -104,10 +104,13 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns true if the given sources add an entity type to an instance that already owns slices,
-   * so that the instance would start to read that type from its current offset. Like a handover,
-   * such a change increments the revision of the offset, so that a run without the new type can no
-   * longer commit.
+   * Returns true if the given sources add an entity type to an instance that already reads slices
+   * of its own, so that the instance would start to read that type from its current offset. Like a
+   * handover, such a change increments the revision of the offset, so that a run without the new
+   * type can no longer commit.
+   *
+   * <p>The result is false if any old or new source is not a query by slices, or if the stored
+   * offset is not a {@code Sequence}.
    */
   public static boolean addsType(ProjectionState state, String key, List<Feed> sources) {
     var instance = state.instanceOrNew(key);

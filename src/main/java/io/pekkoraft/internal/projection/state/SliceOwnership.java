@@ -17,9 +17,9 @@ import java.util.List;
  *     after {@link SliceHandover} last wrote it, normally in a handover, or 0 if that has never
  *     happened. A running instance detects a handover by an increase of {@code changedAt}
  * @param askedAt the time at which another instance asked to take over some of the slices, in
- *     milliseconds since 1970, or 0 if no such request is pending. An owner that is still running
- *     resets the value to 0, and thereby keeps the slices. If it does not do so within {@link
- *     SliceHandover#PATIENCE_MILLIS}, the other instance may take them
+ *     milliseconds since 1970, or 0 if the owner has no such request to answer. An owner that is
+ *     still running answers by resetting the value to 0, and thereby keeps the slices. If it does
+ *     not do so within {@link SliceHandover#PATIENCE_MILLIS}, the other instance may take them
  */
 public record SliceOwnership(List<Share> shares, long changedAt, long askedAt) {
 

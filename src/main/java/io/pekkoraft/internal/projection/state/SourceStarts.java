@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 
 /**
  * Decides which removed entities a build of a projection ignores. A <em>build</em> is one pass of a
- * projection over the events, with the offsets and rows that it stores. A build begins when the
- * projection is created or when a rebuild starts. A projection runs as one or more instances, which
- * divide the events among themselves.
+ * projection over the events in the event store (this library's replicated journal), with the
+ * offsets and rows that the projection stores. A build begins when the projection is created or
+ * when a rebuild starts. A projection runs as one or more instances, which divide the events among
+ * themselves.
  *
  * <p>An entity is <em>removed</em> when an operator deletes it as a whole, with the command {@code
  * delete-entity} or {@code erase}. Its events are then marked as deleted, and are <em>swept</em>
@@ -21,9 +22,10 @@ import java.util.stream.Stream;
  * entity counted as a gap, all new views (read models in the event store) of an application that
  * has ever erased a customer would be incomplete.
  *
- * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
- * the offset of the store's latest write, taken after an instance has added the source to the
- * projection's stored state, and before any instance reads from the source. The build receives no
+ * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. In a build
+ * {@linkplain #isFromScratch from scratch}, the start is the offset of the store's latest write,
+ * taken after an instance has added the source to the projection's stored state, and before any
+ * instance reads from the source. In other builds, it is {@link #BEGINNING}. The build receives no
  * event of an entity that was removed up to the start, even if the event is still stored.
  *
  * <p>If an entity is removed after the start, the store delays the sweep of its events until the
@@ -43,8 +45,9 @@ public final class SourceStarts {
   public static final long BEGINNING = 0;
 
   /**
-   * A placeholder for a start that has not been stored yet. The actual start will be later than all
-   * removals so far, so a build with this value ignores all removed entities.
+   * A placeholder for a start that has not been stored yet. The value ignores all removed entities,
+   * because in a build {@linkplain #isFromScratch from scratch}, the actual start will cover all
+   * removals so far.
    */
   public static final long PENDING = NeededEvents.ALL_REMOVALS;
 

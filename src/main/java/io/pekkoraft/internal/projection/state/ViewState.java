@@ -9,9 +9,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The metadata of a view, which is a set of tables in the event store that a projection fills. It
- * holds the sizes of the tables, the state of the indexes, and the data that coordinates the
- * instances that write to the view. It is updated in the same commit as the rows.
+ * The metadata of a view, which is a set of tables in the event store that a projection fills. This
+ * record holds the sizes of the tables, the state of the indexes, and the data that coordinates the
+ * projection instances that write to the view. The record is updated in the same commit as the
+ * rows.
  *
  * <p>There is one such record for each build, that is, for each set of rows since the view was
  * created or a rebuild started. A <em>release</em> is one deployed version of the application, and
@@ -95,11 +96,11 @@ public record ViewState(
    * Tracks which secondary indexes of a view are complete, and can therefore answer queries.
    *
    * <p>Only the application can compute index entries, and during a rolling deployment its nodes
-   * may declare different indexes. An index is therefore complete only if every row was last
-   * written by a node that declares the index. A <em>backfill</em> completes a new index by
-   * recomputing the index entries of the existing rows in key order. An index has <em>failed</em>
-   * while it has rows whose index values could not be computed. A failed index answers no query,
-   * even if it is listed in {@code complete}.
+   * may declare different indexes. An index is therefore complete only if the index entries of
+   * every row were last computed by a node that declares the index. A <em>backfill</em> completes a
+   * new index by recomputing the index entries of the existing rows in key order. An index has
+   * <em>failed</em> while it has rows whose index values could not be computed. A failed index
+   * answers no query, even if it is listed in {@code complete}.
    *
    * @param declared the sorted ids of the indexes for which entries are currently written
    * @param complete the ids of the complete indexes
@@ -107,8 +108,8 @@ public record ViewState(
    *     pending. The rows from this key on may have entries for a different set of indexes. If the
    *     row with this key is deleted, the field moves past it, because deleted data, including its
    *     key, must not remain on disk
-   * @param changedAt the offset (the position in the order of all writes to the event store) of the
-   *     last write that changed the declared indexes or advanced the backfill
+   * @param changedAt a number that identifies the last write that changed the declared indexes, or
+   *     that restarted or advanced the backfill
    * @param failedRows for each failed index, the number of rows whose index values could not be
    *     computed (see {@link RowKeys#failureKeyOf})
    */
@@ -201,7 +202,7 @@ public record ViewState(
    * Returns the state in which rows are written with the given indexes. If these differ from the
    * declared indexes, a backfill of the existing rows starts at the first row.
    *
-   * @param offset the offset of the current write in the event store, for {@link Indexes#changedAt}
+   * @param offset a number that identifies the current write, for {@link Indexes#changedAt}
    */
   public ViewState declaring(List<String> ids, long offset) {
     return ids.equals(indexes.declared()) ? this : refilling(ids, offset);

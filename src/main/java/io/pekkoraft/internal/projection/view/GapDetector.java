@@ -54,10 +54,10 @@ import org.apache.pekko.Done;
  * passed offset 80, nothing would reveal the gap any more. So the instance's query continues only
  * after the gap has been recorded.
  *
- * <p>An entity is <em>removed</em> if an operator deletes it as a whole. A build <em>from
- * scratch</em> relies on no results of an earlier build or of another projection. Such a build
- * ignores the entities that were removed before it began to read, so their swept events are not a
- * gap. See {@link SourceStarts}.
+ * <p>An entity is <em>removed</em> if an operator deletes it as a whole by naming its id. A build
+ * <em>from scratch</em> relies on no results of an earlier build or of another projection. Such a
+ * build ignores the entities that were removed before it began to read, so their swept events are
+ * not a gap. See {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 
@@ -84,9 +84,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    *       it would skip the new feed's events before that offset.
    * </ul>
    *
-   * The second check applies to a projection with a view (a read model in the event store), and to
-   * an instance that reads by slices and adds an entity type. Other instances may add a feed, and
-   * then read it from their current offset.
+   * The second case is checked for a projection with a view (a read model in the event store), and
+   * for an instance that reads by slices and adds an entity type. It is not checked if an operator
+   * or the application has set the offset of a projection with a view. Where it is not checked, an
+   * instance may add a feed, and then reads the feed from its current offset.
    *
    * @param begunIn the projection's stored state at the time when the instance last started or
    *     restarted. It shows which sources and which offset the instance had before it began to read
@@ -296,9 +297,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   /**
    * Returns true if an instance has begun to read the position's feed, even if it has not processed
    * an event yet. That is the case if an instance reads the feed now, or if the feed is a slice
-   * range that an instance no longer reads but still <em>owns</em>. An instance owns a slice range
-   * from the time when the range is recorded as its source until another instance takes the range
-   * over (see {@link SliceHandover}).
+   * range that an instance no longer reads but still <em>owns</em>. An instance that stops reading
+   * a slice range owns the range until another instance takes it over (see {@link SliceHandover}).
    */
   private static boolean hasBegun(ProjectionState state, Position position) {
     return position.instance().isPresent()
@@ -354,7 +354,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   /**
    * Records an operator's <em>consent</em>: instances may begin without the events that have been
    * swept so far. Unlike {@link #accept}, this method does not mark the build as having a gap. The
-   * consent becomes an accepted gap only if an instance turns out to need one of those events.
+   * consent becomes an accepted gap only if an instance would otherwise miss events.
    */
   public CompletionStage<Done> consent() {
     return stored.write(new ChangeConsent(stored.name(), buildNumber, ChangeConsent.Step.GIVE));
@@ -366,7 +366,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * instance took its slices over. If an operator's {@link #consent} covers the gap, the gap is
    * recorded as accepted.
    *
-   * @param key the key of the instance
+   * @param key the key of the instance's {@code ProjectionId}
    * @param start the offset after which the query began to read. It is used if the instance's
    *     stored offset is not a number, for example a timestamp
    */

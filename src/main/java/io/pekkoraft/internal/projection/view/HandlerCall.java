@@ -67,9 +67,9 @@ public final class HandlerCall {
   private @Nullable Throwable storeFailure;
 
   /**
-   * The exception that was thrown because the call exceeded the size limit, or null. The call fails
-   * with this exception even if the handler catches it, because otherwise a partial change would be
-   * committed.
+   * The exception that was thrown because the call's reads and changes exceeded {@link
+   * SizeLimit#VIEW_CHANGE}, or null. The call fails with this exception even if the handler catches
+   * it, because otherwise a partial change would be committed.
    */
   private @Nullable RuntimeException overflow;
 

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what fails when the application's function for an index of a view (a read model in the
- * event store) throws an exception. Each run of a projection instance (from a start until the next
- * restart) has its own object.
+ * Decides what fails when the application's function that computes a row's values for an index
+ * throws an exception. The index belongs to a view (the tables that a projection fills). Each run
+ * of a projection instance (from a start until the next restart) has its own {@code IndexFailures}.
  *
  * <p>An index is <em>in use</em> if it answers queries. Such an index must contain every row, so
  * the exception fails the processing of the event. A new index is not in use until all existing

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The store's handle for one run of a projection instance, which lasts from a start of the instance
- * until its next restart. The run commits its offsets and rows through this object.
+ * The handle through which one run of a projection instance commits its offsets and the rows of the
+ * projection's read model. A run lasts from a start of the instance until its next restart.
  *
  * @param key the key of the instance's {@code ProjectionId}
  * @param buildNumber the build (the projection's offsets and rows since its creation or a rebuild)
@@ -24,8 +24,9 @@ import java.util.concurrent.CompletionStage;
 public record InstanceRun(
     StoredProjection stored, String key, long buildNumber, Registration registration) {
   /**
-   * Thrown to terminate a run because the projection was stopped, paused, rebuilt or dropped, or
-   * because slices have moved between instances. It does not count as a failure of the projection.
+   * Thrown to terminate a run, for example because the projection was stopped, paused, rebuilt or
+   * dropped, or because slices have moved between instances. This exception does not count as a
+   * failure of the projection.
    */
   public static final class Interrupted extends RuntimeException {
     public Interrupted() {

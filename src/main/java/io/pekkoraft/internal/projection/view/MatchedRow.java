@@ -5,8 +5,8 @@ import io.pekkoraft.internal.store.Payload;
 import java.util.Optional;
 
 /**
- * A row of a view (a read model in the event store) that matches a query made by the projection's
- * handler.
+ * A row of a view (a read model in the event store) that matches a query. The query is made by the
+ * projection handler that fills the view.
  *
  * @param position the byte string by which the query sorts the row. See {@link
  *     io.pekkoraft.internal.projection.state.RowRange}

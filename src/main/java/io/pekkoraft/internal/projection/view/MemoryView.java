@@ -25,9 +25,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * An in-memory implementation of a view (a read model in the event store), for unit tests of the
- * projection handler that fills the view. The public class {@code InMemoryTables} delegates to it.
- * Its requests are processed by the same rules as in the real event store, but on a sorted map,
- * without Raft or a disk.
+ * projection handler that fills the view. The public class {@code InMemoryTables} delegates to this
+ * class. Reads and writes follow the same rules as in the real event store, but run on a sorted
+ * map, without Raft or a disk.
  */
 public final class MemoryView<R> {
   /**
@@ -63,8 +63,9 @@ public final class MemoryView<R> {
   }
 
   /**
-   * Serializes rows with a plain codec. The journal plugin's implementation of {@code
-   * ApplicationValues} needs the plugin's settings, which a unit test should not have to provide.
+   * Serializes the view's rows directly with a {@link PayloadCodec}. The journal plugin's
+   * implementation of {@code ApplicationValues} needs the plugin's settings, which a unit test
+   * should not have to provide.
    */
   record Values(PayloadCodec codec) implements ApplicationValues {
     @Override

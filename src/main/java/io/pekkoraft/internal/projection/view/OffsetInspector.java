@@ -103,8 +103,8 @@ public final class OffsetInspector {
       return Optional.of(0L);
     }
     // Ignore entries with the timestamp 0, which means that their time is unknown. Also ignore
-    // positions whose offset is not a number, because it is unknown whether their entries have been
-    // processed.
+    // positions whose stored offset is not a Sequence, because it is unknown whether their entries
+    // have been processed.
     return backlog.waiting().stream()
         .filter(it -> it.timestamp() > 0 && it.position().offset().isPresent())
         .map(it -> ageOf(it.timestamp()))

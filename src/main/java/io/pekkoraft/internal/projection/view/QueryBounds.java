@@ -31,7 +31,10 @@ final class QueryBounds {
    */
   private final boolean isPlainText;
 
-  /** The encoded prefix that all selected keys or index keys share. */
+  /**
+   * The encoded prefix that all selected keys share. For a query by index, these are the keys that
+   * {@link IndexKeys} builds from the indexed values.
+   */
   private final byte[] fixed;
 
   private byte[] from;

@@ -26,21 +26,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches the readers of a view (a read model in the event store) to its rebuild when the rebuild
- * has caught up. A rebuild fills a new <em>build</em> (a separate set of offsets and rows), while
- * readers still use the <em>served</em> build. The instances of the projection call {@link
- * #attempt} repeatedly during the rebuild.
+ * Switches the readers of a view (a read model in the event store, which a projection fills) to its
+ * rebuild when the rebuild has caught up. A rebuild fills a new <em>build</em> (a separate set of
+ * offsets and rows), while readers still use the <em>served</em> build. The projection instances
+ * that fill the new build call {@link #attempt} repeatedly.
  *
  * <p>Catching up once is not enough. While the rebuild reaches event 100, the served build may
  * commit event 101. A reader could see the effect of event 101, and then see it disappear after the
  * switch. So the served build is first <em>frozen</em>, which stops it from processing events, and
- * the rebuild catches up once more. This usually takes only a few requests.
+ * the rebuild catches up once more.
  *
  * <p>If the rebuild does not catch up, for example because one of its instances has just failed,
  * the served build is <em>thawed</em> so that it processes events again, and a later attempt starts
  * over. Each step is stored, so an attempt may be interrupted at any point, and any number of
- * attempts may run concurrently. During a freeze, every instance makes attempts, so the freeze is
- * resolved even if the node that started it has crashed.
+ * attempts may run concurrently. During a freeze, every instance of the rebuild makes attempts, so
+ * the freeze is resolved even if the node that started it has crashed.
  *
  * @param buildNumber the number of the build that the rebuild fills
  * @param pause returns a stage that completes when the rebuild's backlog (its unprocessed events)
@@ -83,8 +83,8 @@ public record RebuildSwitchover(
   /**
    * Performs as many steps of the switch as are currently possible.
    *
-   * @param instance the key of the calling instance. Until the served build is frozen, only the
-   *     instance with the lowest key does any work
+   * @param instance the key of the calling instance's {@code ProjectionId}. Until the served build
+   *     is frozen, only the instance with the lowest key does any work
    */
   public CompletionStage<Done> attempt(String instance) {
     return stored
@@ -216,9 +216,13 @@ public record RebuildSwitchover(
   }
 
   /**
-   * Polls the backlog of the given positions, and returns true if it becomes empty within the given
-   * number of pauses. The target offset is set by the first poll and then kept, because under load
-   * the end of the source keeps advancing.
+   * Polls the rebuild's backlog, and returns true if it becomes empty within the given number of
+   * pauses.
+   *
+   * @param positions how far the rebuild has processed each part of its source
+   * @param upTo the offset up to which events count as backlog, or {@link SourceBacklog#NOW} for
+   *     the end of the source at the first poll. Later polls keep that offset, because under load
+   *     the end of the source keeps advancing
    */
   private CompletionStage<Boolean> catchesUp(List<Position> positions, long upTo, int pauses) {
     return stored

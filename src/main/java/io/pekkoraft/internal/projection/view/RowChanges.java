@@ -17,8 +17,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The uncommitted row changes of a handler call or a transaction of a view (a read model in the
- * event store), with at most one change per key.
+ * The uncommitted changes to the rows of a view (a read model in the event store), with at most one
+ * change per key. The changes come from one or more calls of the projection handler that fills the
+ * view.
  *
  * <p>A handler must see its own changes, even in a query by key range or by index. The changes can
  * therefore be searched in the same order as the stored rows, so that {@link HandlerCall} can merge

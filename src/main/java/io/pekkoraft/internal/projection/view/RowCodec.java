@@ -188,11 +188,12 @@ final class RowCodec<R> {
   }
 
   /**
-   * Computes the index keys of a stored row, for filling a new index. The keys are computed from
-   * the deserialized row. {@link #encode} does the same, so that both methods produce the same keys
-   * even if the serializer rounds a value. If the keys for an index cannot be computed, the result
-   * instead contains a special {@linkplain RowKeys#failureKeyOf failure key}, which marks that
-   * index as failed. A serializer timeout or an {@code OutOfMemoryError} is thrown instead.
+   * Computes the index keys of a stored row, so that the row can be added to a new index. The keys
+   * are computed from the deserialized row. {@link #encode} does the same, so that both methods
+   * produce the same keys even if the serializer rounds a value. If the keys for an index cannot be
+   * computed, the result instead contains a special {@linkplain RowKeys#failureKeyOf failure key},
+   * which marks that index as failed. However, if the cause is a serializer timeout or an {@code
+   * OutOfMemoryError}, this method throws.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  * otherwise rewrite a row and silently drop a field that it does not have.
  *
  * <p>The hash covers the names and types of the fields, including the fields of nested classes and
- * of known subclasses. It does not cover the order of the fields or the names of the application's
- * classes, because changing those loses no data.
+ * of the subclasses that a sealed type permits or {@link JsonSubTypes} lists. It does not cover the
+ * order of the fields or the names of the application's classes, because changing those loses no
+ * data.
  *
  * <p>The event store persists the hash, so the algorithm must not change. If it did, every existing
  * view would need a new version number.

@@ -29,8 +29,9 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Implements the application's reads of a view (a read model in the event store that a projection
- * fills). The view readers of the Java and Scala APIs delegate to this class. It is thread-safe.
+ * Implements the application's reads of a view (a set of tables in the event store that a
+ * projection fills). The projection changes rows in atomic writes, called <em>commits</em>. The
+ * view readers of the Java and Scala APIs delegate to this class. It is thread-safe.
  *
  * <p>A single request to the event store is limited in size and duration, so a large result is read
  * in several <em>parts</em>. Each part shows the view at one instant, but the projection continues
@@ -55,8 +56,8 @@ public final class ViewReads<R> {
   private static final int MAX_ROWS = 10_000;
 
   /**
-   * The maximum number of rows in the first part of a stream. The first part is small because the
-   * consumer may need only the first few rows.
+   * The maximum number of rows in the first part of a stream, unless the query continues from an
+   * earlier page. The first part is small because the consumer may need only the first few rows.
    */
   private static final int FIRST_PART_ROWS = 64;
 

@@ -26,10 +26,10 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 
 /**
- * A single wait for a view (a read model in the event store) to catch up with a {@link WaitGoal},
- * such as "event 7 of this entity". {@link ViewWaits} creates one object for each call by the
- * application. While a view is being rebuilt, it has two sets of rows, called builds. The wait
- * applies to the build that readers see, and writes nothing.
+ * A single wait for a view (a read model that a projection keeps in the event store) to catch up
+ * with a {@link WaitGoal}, such as "event 7 of this entity". {@link ViewWaits} creates one object
+ * for each call by the application. While a view is being rebuilt, it has two sets of rows, called
+ * builds. The wait applies to the build that readers see, and writes nothing.
  *
  * <p>A wait normally consists of one {@link AwaitView} request to the leader of the event group
  * (the Raft group) that stores the view. The request is a long poll: the leader <em>holds</em> it
@@ -45,8 +45,8 @@ import org.apache.pekko.Done;
  *       were deleted and swept (physically removed) before it read them.
  * </ul>
  *
- * Each step starts when the previous step has received its response, so only {@link #expire} can
- * run concurrently with a step.
+ * Each step of the wait starts when the previous step has received its response, so only {@link
+ * #expire} can run concurrently with a step.
  */
 final class ViewWait {
   /**
@@ -226,7 +226,8 @@ final class ViewWait {
    * Completes the wait after the projection's offsets have passed the goal. The offsets do not
    * prove that the events were processed, so the wait fails if a relevant event may have been
    * skipped (passed without processing it), or swept (physically removed) before the projection
-   * read it.
+   * read it. A wait for {@link WaitGoal.Current} ignores swept events whose loss the application or
+   * an operator has accepted.
    *
    * <p>The store keeps a list of the skipped events. A skip that is on the list normally fails only
    * a wait for that event or for a later event of the same entity. A wait for {@link
@@ -312,8 +313,9 @@ final class ViewWait {
 
   /**
    * Returns {@code reason} if events were swept (physically removed) before the projection read
-   * them, or empty otherwise. This check is needed because a search for unprocessed events cannot
-   * find swept events.
+   * them, or empty otherwise. Events do not count if the application or an operator has accepted
+   * their loss. This check is needed because a search for unprocessed events cannot find swept
+   * events.
    */
   private CompletionStage<Optional<String>> ifAnyIsMissed(ProjectionState state, String reason) {
     return new GapDetector(stored, state.header().buildNumber())

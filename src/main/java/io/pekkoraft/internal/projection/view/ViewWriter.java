@@ -101,8 +101,8 @@ public final class ViewWriter {
    * quorum (see {@link RowSource}).
    *
    * <p>The value is empty while reads must be linearizable. That is the case at the start of the
-   * run, and after any retry of a transaction. The value is set whenever a transaction commits on
-   * its first attempt.
+   * run, and after any retry of a transaction. The value is set when a transaction commits offsets
+   * on its first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
@@ -127,8 +127,8 @@ public final class ViewWriter {
   /**
    * Creates the writer for one run of a projection instance.
    *
-   * @param onIndexFailure a callback that receives the first failure of the index function of each
-   *     index that is still being filled
+   * @param onIndexFailure a callback that receives, for each index that is not in use (see {@link
+   *     #observe}), the first exception from the application's function for that index
    */
   public ViewWriter(
       ActorSystem<?> system, InstanceRun run, View<?> view, Consumer<Throwable> onIndexFailure) {

@@ -19,9 +19,9 @@ public record ArchiveAddress(
    * Checks that {@code archive} belongs to the cluster, and returns a planner for restores from
    * that archive. The archive may be a copy of the archive at {@link #location}.
    *
-   * <p>The archive is also rejected if {@link #clusterId} is empty, because the node's location may
-   * then belong to another cluster. This happens, for example, if a staging system is configured
-   * with the location of the production system.
+   * <p>The archive is also rejected if {@link #clusterId} is empty, because the archive at {@link
+   * #location} may then belong to another cluster. This happens, for example, if a staging system
+   * is configured with the archive location of the production system.
    *
    * @throws BackupException if the archive contains nothing to restore, or if it belongs or may
    *     belong to another cluster

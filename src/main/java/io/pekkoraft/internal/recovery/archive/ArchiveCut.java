@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Identifies the state of all event groups (the Raft groups of the event store) at one position of
- * the archive, which is the continuous backup.
+ * Identifies the state of all event groups at one position of the archive, which is the continuous
+ * backup. Event groups are the Raft groups of the event store, this library's replicated storage
+ * for persistent actors.
  *
  * <p>A restore uses cuts to describe both its target and how far it has come. So does a standby,
  * which is a copy of the data that keeps applying new writes from the archive. Two restores that
- * have reached equal cuts have equal data, even if they started from different base backups.
+ * have reached equal cuts have equal data, even if they started from different full backups.
  *
  * @param end the position in the archive: a segment (an uploaded object with a range of writes), an
  *     offset (a position in the order of all writes to the event store), and a time

@@ -139,8 +139,8 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
   }
 
   /**
-   * The second phase of an expiry. This job deletes the archive generations whose grace period has
-   * elapsed, one segment or one backup per step.
+   * The second phase of an expiry. This job deletes, in small steps, the archive generations whose
+   * grace period has elapsed.
    *
    * <p>The segments and the backups of a generation are each numbered from 1, and this job finds
    * them by probing which numbers exist. It deletes them from the highest number to the lowest, so

@@ -13,8 +13,8 @@ import java.util.Optional;
 /**
  * Builds the {@link ArchiveStatus} that operators see in {@code ctl status}, the console and the
  * metrics, from the state of a node's {@link Archiver}. The status shows how up to date the archive
- * (the continuous backup) is, and includes warnings, for example about damaged objects or an
- * overdue expiry.
+ * (the continuous backup) is, and includes warnings, for example if objects in the archive are
+ * damaged or the deletion of old backups is overdue.
  */
 final class ArchiveHealth {
   private ArchiveHealth() {}
@@ -32,8 +32,8 @@ final class ArchiveHealth {
   /**
    * Returns the current status of the archive as this node sees it. This method does not block.
    *
-   * @param problem the reason why the last periodic upload round of the archiver or the last
-   *     background task failed, or empty if there was no failure
+   * @param problem the reason why one of the archive's background jobs, such as the periodic upload
+   *     of new writes, failed in its last run, or empty if there was no such failure
    */
   static ArchiveStatus of(
       String location,
@@ -44,9 +44,9 @@ final class ArchiveHealth {
     var status = archiver.status();
     var catalog = status.confirmed();
     var newest = catalog.flatMap(ArchiveCatalog::newest);
-    // Use the larger of the age of the newest restorable time and the time since the archive last
-    // advanced. The second measure comes from the monotonic clock, so a wrong wall clock cannot
-    // hide an outage.
+    // Use the larger of two measures: the age of the latest state that can be restored, and the
+    // time since this node last saw the archive advance. The second measure comes from the
+    // monotonic clock, so a wrong wall clock cannot hide an outage.
     var age =
         newest
             .map(

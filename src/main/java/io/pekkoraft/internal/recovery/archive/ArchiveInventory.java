@@ -72,18 +72,19 @@ record ArchiveInventory(
    * Records which archive generations have expired. An {@link ArchiveGeneration} is a folder with
    * the segments and base backups of one period, and expires as a whole. The invariant is {@code
    * deletedBelow <= below}. The generations between the two numbers are in their grace period: they
-   * have been removed from the catalog, but their objects may still exist, so that a running
-   * restore can finish.
+   * have been removed from the catalog, but their files may still exist, so that a running restore
+   * can finish.
    *
    * @param below the generations with a lower number have been removed from the catalog
    * @param deletedBelow the generations with a lower number have also been deleted from the archive
-   * @param elapsedMillis the time at which {@code below} was last raised, on the archive's own
-   *     clock ({@link ArchiveCatalog#elapsedMillis}), which stands still while no node is running
+   * @param elapsedMillis the time at which expired data was last removed from the catalog, on the
+   *     archive's own clock ({@link ArchiveCatalog#elapsedMillis}), which stands still while no
+   *     node is running
    */
   record Expired(int below, int deletedBelow, long elapsedMillis) {}
 
   /**
-   * Describes a gap or a damaged object that was found in the archive.
+   * Describes a gap or a missing or damaged file that was found in the archive.
    *
    * @param reason the message for the operator
    * @param elapsedMillis the time at which the loss was found, on the archive's own clock ({@link

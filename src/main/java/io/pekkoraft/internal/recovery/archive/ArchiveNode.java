@@ -165,8 +165,8 @@ public final class ArchiveNode {
    * @param catalog the archive's table of contents, as stored in one of the segments. That segment
    *     and the earlier ones cover all writes that were acknowledged before {@code archiveAll} was
    *     called
-   * @param machines the folder of the newest set of machine group snapshots, or empty if there are
-   *     no machine groups
+   * @param machines the folder of the newest set of machine group snapshots, or empty if no set was
+   *     needed because there are no machine groups
    */
   record Archived(ArchiveCatalog catalog, Optional<String> machines) {}
 
@@ -374,7 +374,8 @@ public final class ArchiveNode {
     }
   }
 
-  // The following methods serve ctl close and ctl erase.
+  // The following methods serve ctl close and ctl open, which close the cluster for writes and open
+  // it again, and ctl erase, which physically removes deleted data from the nodes' files.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;
@@ -413,8 +414,8 @@ public final class ArchiveNode {
   }
 
   /**
-   * Adds a task to a phase of the coordinated shutdown that waits until the last writes are
-   * archived. The task waits for at most 90% of the phase's timeout.
+   * Adds a task to the given phase of the coordinated shutdown. The task waits until the last
+   * writes are archived, but for at most 90% of the phase's timeout.
    */
   private void uploadAtStop(String phase, BooleanSupplier isPossible) {
     var shutdown = CoordinatedShutdown.get(system);

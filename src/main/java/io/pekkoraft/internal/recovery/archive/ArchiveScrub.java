@@ -277,8 +277,8 @@ final class ArchiveScrub {
         return next;
       } else if (!reading.isIntact()) {
         // Skip the segments after this backup, because the backup is damaged. A restore now reaches
-        // these segments from the previous base backup, so the pass reads them together with that
-        // backup.
+        // these segments from the previous base backup, so a full pass reads them together with
+        // that backup. A short pass ends here.
         return endChain();
       } else if (base.isDamaged()) {
         // The backup was marked as damaged, but an operator has replaced it with an intact copy.

@@ -50,9 +50,9 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
    * Passes the puts and deletes of the writes up to {@code offset} to {@code receiver}, once for
    * each group that has such writes.
    *
-   * <p>A whole batch that advances the offset ends with a put that stores the group's highest
-   * offset. If only a part of a batch is passed, this method adds such a put with the last offset
-   * of that part.
+   * <p>A whole batch that raises its group's highest offset ends with a put that stores the new
+   * value. If only a part of a batch is passed, this method adds such a put with the last offset of
+   * that part.
    *
    * @param withParts determines what happens to a batch that has writes on both sides of {@code
    *     offset}. If false, the batch is left out. If true, its writes up to {@code offset} are

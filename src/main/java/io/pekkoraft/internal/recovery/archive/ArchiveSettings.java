@@ -12,9 +12,10 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The settings of the archive (the continuous backup for point-in-time recovery), read from the
- * configuration section {@code pekko-raft.archive}. See reference.conf for the meaning of the
- * settings.
+ * The settings of the archive (the continuous backup for point-in-time recovery). They are read
+ * from the configuration section {@code pekko-raft.archive}, which reference.conf documents. The
+ * exception is {@code scrubInterval}, which comes from {@link InternalLimits} and determines how
+ * often the whole archive is read to detect corruption.
  */
 public record ArchiveSettings(
     String location,
@@ -49,11 +50,11 @@ public record ArchiveSettings(
   }
 
   /**
-   * Returns the age that a base backup must reach before it counts as outdated. A base backup can
-   * become outdated before {@link #baseInterval} has passed, for example if much data has been
-   * written since. Without this minimum, a small store with many overwrites would get thousands of
-   * base backups, all of which are listed in the {@link ArchiveCatalog} that is part of every
-   * upload.
+   * Returns the minimum age at which a base backup counts as outdated, which means that a new one
+   * is due. A base backup can become outdated before {@link #baseInterval} has passed, for example
+   * if much data has been written since. Without this minimum, a small store with many overwrites
+   * would get thousands of base backups, all of which are listed in the {@link ArchiveCatalog} that
+   * is part of every upload.
    */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));

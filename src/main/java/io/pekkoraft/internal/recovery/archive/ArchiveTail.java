@@ -22,12 +22,12 @@ import java.util.function.Predicate;
  * backup) and the unbroken sequence of segments after it. A standby can outlive such a chain: the
  * chain's base backup eventually expires, and a segment may be lost after the standby has applied
  * it. To advance, this class therefore checks only that the next segment continues the state that
- * the reader has reached, which is described by an {@link ArchiveCut}.
+ * the restore or standby has reached. An {@link ArchiveCut} describes that state.
  *
  * <p>A cut has an <em>offset</em>, which is a place in the order of all writes to the event store.
  * It also has a <em>position</em> for each event group (Raft group of the event store): the number
- * of the group's last batch of writes, and a running hash over its batches. The check compares
- * these hashes.
+ * of the group's last batch of writes, and a running hash over its batches. The check compares the
+ * cut's hashes with those of the segment.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
  * thread-safe.
@@ -248,10 +248,10 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns the {@link #newest} state, but throws unless that state includes everything that the
-   * cluster acknowledged before {@code ctl close} closed it for writes. Unlike {@link #newest},
-   * this method does not fall back to an older snapshot of a state machine if the snapshot named in
-   * the parameter {@code stop} is damaged.
+   * Returns the {@link #newest} state of a cluster that the command {@code ctl close} has closed
+   * for writes. Throws unless that state includes everything that the cluster acknowledged before
+   * it was closed. Unlike {@link #newest}, this method does not fall back to an older snapshot of a
+   * state machine if the snapshot named in the parameter {@code stop} is damaged.
    *
    * @param stop the last segment with acknowledged writes, and the last state machine snapshots, as
    *     the cluster declared them when it was closed

@@ -19,7 +19,9 @@ import java.util.stream.IntStream;
  * fails if a group does not respond in time.
  */
 interface ArchivedCluster {
-  /** Returns the cluster's active format version. */
+  /**
+   * Returns the version of the format in which the cluster's nodes currently store and send data.
+   */
   int format();
 
   /**
@@ -34,7 +36,7 @@ interface ArchivedCluster {
    * ArchiveReport} names the archive location that a node uses, and the newest upload that the node
    * has seen there. The result omits the nodes that do not respond.
    *
-   * @param isUrgent if true, the request also asks the archiver to start its next upload round
+   * @param isUrgent if true, the request also asks the archiver to start its next upload
    *     immediately
    */
   CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent);
@@ -115,8 +117,8 @@ interface ArchivedCluster {
   boolean hasPlainGroups();
 
   /**
-   * Opens a consistent cut for a base backup: the data of all groups as of a single instant.
-   * Opening the cut briefly pauses writes.
+   * Opens the content of a new base backup. The data of all event groups in it is from a single
+   * instant (a consistent cut). Opening it briefly pauses the writes to these groups.
    */
   CompletableFuture<? extends BackupContent> openCut();
 }

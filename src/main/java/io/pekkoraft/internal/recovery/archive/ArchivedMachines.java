@@ -24,11 +24,12 @@ import java.util.stream.LongStream;
  * newest set that is not later than its target time. If there is no such set after its base backup
  * (the full backup from which it starts), the restore uses the snapshots in the base backup.
  *
- * <p>The {@link ArchiveCatalog} does not list the sets, because about two thousand are stored per
- * week. Instead, the sets are numbered within the folder of their {@link ArchiveGeneration}. A
- * generation is a period in which a single node writes the archive. All objects of a generation
- * expire together. For a group that has not changed, a set refers to an earlier set of the same
- * generation, so a snapshot never expires before the sets that need it.
+ * <p>The {@link ArchiveCatalog} does not list the sets, because the default settings can produce
+ * about two thousand per week. Instead, the sets are numbered within the folder of their {@link
+ * ArchiveGeneration}. A generation is a period in which a single node writes the archive. All
+ * objects of a generation expire together. For a group that has not changed, a set may refer to the
+ * snapshot in an earlier set. That set is always in the same generation, so a snapshot never
+ * expires before the sets that need it.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.
  */
@@ -73,7 +74,7 @@ record ArchivedMachines(Archive archive) {
    * Selects the snapshot of each machine group for a restore that starts from {@code base}.
    *
    * @param end the position at which the restore stops. If this is the end of the archive, the
-   *     newest set is used, even if that set is a few seconds newer than the last segment
+   *     newest set is used, even if that set is newer than the last segment
    * @param time the time of {@code end}
    */
   SavedMachines upTo(ArchiveCatalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
@@ -125,7 +126,10 @@ record ArchivedMachines(Archive archive) {
     }
   }
 
-  /** Opens the set in a folder. Returns empty if the set is unfinished or damaged. */
+  /**
+   * Opens the set in a folder, without reading its snapshots. Returns empty if the set is
+   * unfinished or is found to be damaged.
+   */
   private Optional<StoredSet> open(String folder) {
     var found = new ArrayList<StoredSet>();
     Archive.damageOf(
@@ -147,8 +151,9 @@ record ArchivedMachines(Archive archive) {
   }
 
   /**
-   * Returns true if a restore could use the given group's snapshot from the set in a folder. This
-   * method reads the snapshot to verify it.
+   * Returns true if the set in a folder is readable and contains an intact snapshot of the given
+   * group. A reference to a snapshot in an earlier set does not count. This method reads the
+   * snapshot to verify it.
    */
   boolean hasIntactSnapshot(String folder, String group) {
     return open(folder).filter(set -> set.files().hasIntactSnapshotOf(group)).isPresent();

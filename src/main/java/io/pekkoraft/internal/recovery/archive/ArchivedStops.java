@@ -12,8 +12,10 @@ import java.util.stream.LongStream;
 
 /**
  * Reads and writes the archive objects through which a cluster and its standby agree on which of
- * the two may accept writes. A standby is a copy of the data that follows the archive (the
- * continuous backup), and a <em>promotion</em> turns the standby into a new cluster.
+ * the two may accept writes. The archive is the cluster's continuous backup, which stores the
+ * writes in numbered <em>segments</em>. A standby is a copy of the data that follows the archive. A
+ * <em>promotion</em> turns the standby into a new cluster, which replaces the <em>former
+ * cluster</em>.
  *
  * <p>For a planned failover, an operator first runs {@code ctl close}. This starts a <em>stop</em>:
  * the nodes stop accepting writes (they are <em>closed</em>), and the cluster declares a <em>final
@@ -28,14 +30,14 @@ import java.util.stream.LongStream;
  *   stops/N.overridden a closed node has reopened because of archive.final-segment = off
  *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
  *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
- *   stops/ID.shared    two `backup promote` commands rely on the promotion with this ID
+ *   stops/ID.shared    a second `backup promote` command may rely on the promotion with this ID
  *   stops/ID.revoked   the promotion with this ID was abandoned
  * </pre>
  *
- * <p>Two {@code backup promote} commands may promote the same standby at the same time. The second
- * command then reuses the first command's promotion, and creates the ".shared" object. A command
- * that finds that the cluster has resumed normally revokes its promotion. It must not do so if that
- * object exists, because the second command may have succeeded.
+ * Two {@code backup promote} commands may promote the same standby at the same time. The second
+ * command then reuses the first command's promotion, and creates the ".shared" object. Normally, a
+ * command revokes its promotion if it finds that the cluster has resumed. It must not do so if the
+ * ".shared" object exists, because the second command may have succeeded.
  *
  * <p>The setting {@code archive.final-segment = off} makes a node ignore stops and promotions. An
  * operator uses it to reopen a closed node whose archive is lost.
@@ -318,9 +320,10 @@ public record ArchivedStops(Archive archive) {
   /**
    * Returns true if the nodes that this stop has closed may accept writes again.
    *
-   * <p>If the result is true, {@link #promote} can never succeed with the stop's final segment. The
-   * stop was already marked as resumed when this method found no promotion, and any later promotion
-   * checks for that mark after it has created its own object.
+   * <p>If the result is true, {@link #promote} can never succeed with the stop's final segment.
+   * This stop or a later stop was already marked as resumed when this method found no promotion, so
+   * the final segment was invalid. Any later promotion checks the final segment after it has
+   * created its own object.
    */
   boolean hasEnded(CloseAttempt stop) {
     return hasResumedSince(stop.number()) && promotion().isEmpty();

@@ -164,11 +164,15 @@ final class Archiver implements BackgroundJob {
   private boolean isUrgent;
 
   /**
-   * The futures returned by {@link #catchUp} that are waiting for a round that has not started yet.
+   * The futures returned by {@link #catchUp} or {@link #beginGeneration} that are waiting for a
+   * round that has not started yet.
    */
   private final List<CompletableFuture<ArchiveCatalog>> awaitingNextRound = new ArrayList<>();
 
-  /** The futures returned by {@link #catchUp} that are waiting for the current round. */
+  /**
+   * The futures returned by {@link #catchUp} or {@link #beginGeneration} that are waiting for the
+   * current round.
+   */
   private final List<CompletableFuture<ArchiveCatalog>> awaitingThisRound = new ArrayList<>();
 
   /**
@@ -704,8 +708,8 @@ final class Archiver implements BackgroundJob {
    * Records in the catalog that a base backup has been requested, so that the request survives a
    * restart.
    *
-   * @return a future that completes with true when the request is recorded, or with false if this
-   *     node is not the archiver or its last round failed
+   * @return a future that completes with true when the request is recorded, or with false if {@link
+   *     #catalogIfWriting} is empty or this node's last round failed
    */
   CompletableFuture<Boolean> requestBase() {
     var now = status;
@@ -742,7 +746,7 @@ final class Archiver implements BackgroundJob {
    *
    * <p>This call also shortens the ownership check, which may otherwise wait for a while to see
    * whether another cluster is uploading. From this call until this node next confirms a segment,
-   * the check skips that wait, unless it has already seen an unknown archiver add a segment.
+   * the check skips that wait, unless a new segment has already appeared during the wait.
    */
   void hurry() {
     mailbox.execute(

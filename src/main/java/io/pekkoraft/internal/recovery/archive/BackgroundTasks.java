@@ -15,28 +15,27 @@ import java.util.concurrent.CompletableFuture;
  * Each periodic <em>run</em> executes the following tasks in sequence, most urgent first:
  *
  * <ol>
- *   <li>{@link ArchiveScrub#checkReported} checks an archived object that a command-line tool has
- *       reported as damaged.
+ *   <li>{@link ArchiveScrub#checkReported} checks an archived object that has been reported as
+ *       damaged.
  *   <li>{@link MissingObjectCheck} looks for objects that should exist according to the catalog
  *       (the archive's table of contents), but are missing.
  *   <li>{@link DrillReportTask} copies the results of restore drills (test restores) into the
  *       catalog.
- *   <li>{@link BaseBackupTask} takes a base backup.
+ *   <li>{@link BaseBackupTask} takes a base backup (a full backup in the archive).
  *   <li>{@link ArchiveExpiry} deletes data that is no longer needed for the retention period.
  *   <li>{@link ArchiveScrub#advance} reads a portion of the archive to find bit rot.
  * </ol>
  *
- * A task determines from the {@link ArchiveCatalog} which work is due, and stores its result in the
- * catalog with {@link Archiver#update}. Another node can therefore continue the work after a
- * failover. The tasks run only on the <em>archiver</em>, which is the one node that currently
- * writes to the archive.
+ * A task receives the current {@link ArchiveCatalog}, and stores its result in the catalog with
+ * {@link Archiver#update}. Another node can therefore continue the work after a failover. The tasks
+ * run only on the <em>archiver</em>, which is the one node that currently writes to the archive.
  *
  * <p>If a task fails, the remaining tasks still run, and the run then counts as failed. A task can
  * abort the run without a failure by throwing a {@link CancellationException}, for example when
  * this node is no longer the archiver.
  */
 final class BackgroundTasks implements BackgroundJob {
-  /** One kind of maintenance work, which decides from the catalog whether it is due. */
+  /** One kind of maintenance work, which decides for itself whether it is due. */
   interface Task {
     /**
      * Returns a job that performs the work that is due, or empty if no work is due. The job's steps

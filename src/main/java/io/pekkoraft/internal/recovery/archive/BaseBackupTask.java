@@ -24,10 +24,10 @@ import java.util.function.Function;
  * For example, after a backup of 10 GB, 2 GB of segments per day trigger the next backup after 2.5
  * days. With 0.1 GB per day, the next backup follows after the default interval of 7 days.
  *
- * <p>A gap (a place at which writes are missing from the segments), a damaged object, a failed
- * restore drill (test restore), or an operator's request triggers a backup immediately. If the
- * application spawns Raft groups of its own (plain groups), a backup is due daily, because segments
- * do not cover those groups.
+ * <p>A gap (a place at which writes are missing from the segments), a damaged file in the archive,
+ * a failed restore drill (test restore), or an operator's request triggers a backup immediately. If
+ * this node runs Raft groups that the application has spawned itself (plain groups), a backup is
+ * due daily, because segments do not cover those groups.
  *
  * <p>The task decides on the basis of the {@link ArchiveCatalog}, the archive's table of contents,
  * which the {@link Archiver} uploads with each segment. This class is not thread-safe.
@@ -157,9 +157,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   /**
    * Returns true if a new base backup is due. That is the case if no usable base backup is newer
-   * than the last gap, the last damaged object and the last request for a backup. Otherwise the
-   * rules for size and age in the class comment decide. Damage to any object counts, because a
-   * storage location that has lost one object may have lost more.
+   * than the last gap, the last discovery of a damaged file in the archive, and the last request
+   * for a backup. Otherwise the rules for size and age in the class comment decide. Damage to any
+   * file counts, because a storage location that has lost one file may have lost more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =

@@ -215,9 +215,9 @@ final class BaseUpload implements BackgroundJob {
   }
 
   /**
-   * Deletes the files of an incomplete backup. The manifest, which lists the backup's files, is
-   * kept. {@link ArchiveExpiry} finds the folders of base backups by their manifests, and can
-   * therefore delete whatever remains later.
+   * Deletes the files of an incomplete backup, except for the manifest, which lists the backup's
+   * files. {@link ArchiveExpiry} needs the manifests to find the folders of base backups when it
+   * deletes the archive generation.
    */
   private void discard() {
     try {

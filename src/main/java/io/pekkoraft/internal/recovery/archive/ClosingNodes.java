@@ -8,11 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.Address;
 
 /**
- * The operations that two jobs need from the nodes that hold replicas. A {@link StopAttempt} closes
- * the cluster for writes so that a standby (a copy of the data that follows the archive, which is
- * the continuous backup) can take over, and a {@link ShutdownUpload} archives the last writes when
- * the whole cluster shuts down. {@link OrderlyStop} implements the operations with requests between
- * the nodes. No method blocks.
+ * The operations that two jobs need from the nodes that hold replicas. Both jobs bring the archive,
+ * which is the continuous backup, up to date. A {@link StopAttempt} closes the cluster for writes
+ * so that a standby can take over. A standby is a copy of the data that keeps applying new writes
+ * from the archive. A {@link ShutdownUpload} archives the last writes when the whole cluster shuts
+ * down. {@link OrderlyStop} implements the operations with requests between the nodes. No method
+ * blocks.
  */
 interface ClosingNodes {
   /** The progress of a node's coordinated shutdown. */

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * Verifies base backups (full backups) and segments (the subsequent writes) in the archive (the
  * continuous backup) on behalf of the {@link BackgroundTasks}. If an object is missing or corrupt,
  * this class records that in the {@link ArchiveCatalog}. A point in time whose restore needs that
- * object is then no longer reported as restorable. In addition, the status shows a warning, and the
- * {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
+ * object is then no longer reported as restorable. In addition, {@link ArchiveHealth} reports a
+ * warning, and the {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
  *
  * <p>A single failed read is not proof of damage, because all objects appear to be missing while
  * the archive's file system is not mounted. After a failed read, this class therefore looks for an

@@ -11,15 +11,16 @@ import org.slf4j.LoggerFactory;
 /**
  * The result of a restore drill, in which an operator tests the archive (the continuous backup) by
  * restoring it into a temporary directory. The command-line tool stores the report in the archive
- * as the object {@code drills/N}. Only the archiving node writes the {@link ArchiveCatalog} (the
- * archive's table of contents), so a {@link DrillReportTask} on that node copies the result from
- * the object into the catalog. A drill therefore needs no connection to the cluster.
+ * as the object {@code drills/N}. Only one node of the cluster writes the {@link ArchiveCatalog}
+ * (the archive's table of contents), so a {@link DrillReportTask} on that node copies the result
+ * from the object into the catalog. A drill therefore needs no connection to the cluster.
  *
  * <p>Reports are numbered consecutively from 1 and are never deleted, so that a reader can find
- * them without a listing. They contain none of the application's data, not even a persistence ID.
+ * them without listing the archive's objects. They contain none of the application's data, not even
+ * a persistence ID.
  *
- * @param base the folder of the base backup that the drill restored, or empty if the drill found no
- *     base backup
+ * @param base the folder of the base backup (a full backup in the archive) that the drill restored,
+ *     or empty if the drill found no base backup
  * @param time the time at which the drill finished
  * @param failure the reason for the failure, as a message for an operator, or empty if the drill
  *     passed

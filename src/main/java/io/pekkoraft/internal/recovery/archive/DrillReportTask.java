@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background task that copies new {@link DrillReport}s (the results of restore drills, which
- * are test restores from the archive, the cluster's continuous backup) into the {@link
- * ArchiveCatalog}, so that the status of every node shows them. If a drill has failed, this task
- * requests a new base backup (a full backup in the archive), and {@link ArchiveExpiry} does not
- * accept the tested backup as a replacement for older backups.
+ * The background task that copies new {@link DrillReport}s into the {@link ArchiveCatalog}, so that
+ * the status of every node shows the latest result. Each report describes a restore drill, which is
+ * a test restore from the archive (the cluster's continuous backup). If a drill has failed, this
+ * task requests a new base backup (a full backup in the archive), and {@link ArchiveExpiry} does
+ * not accept the tested backup as a replacement for older backups.
  *
  * <p>The catalog contains the last result that was copied. A node that has just become the archiver
  * (the node that writes the archive) reads the reports backward from the newest until it reaches

@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #closeFor} returns only when the gate is closed and the mark is durable. A final
  *       segment is declared only after that call has returned on nodes that hold a majority of the
  *       peers of each Raft group, so that the remaining nodes cannot form a quorum. This applies to
- *       the groups of the event store, and to those in which {@code ClusterRaft} runs the
- *       application's state machines.
+ *       the groups that store this library's replicated journal, and to those in which {@code
+ *       ClusterRaft} runs the application's state machines.
  *   <li>A stop and a promotion each keep the node closed independently, until the archive contains
  *       an object that ends the stop or revokes the promotion. A missing object never opens the
  *       node, because all objects appear to be missing while the archive's volume is not mounted.
@@ -185,8 +185,8 @@ public final class DurableWriteGate {
   private boolean isUnsaved;
 
   /**
-   * The reason why the last check could not read the archive or write the mark, or empty if the
-   * check succeeded. If no archive is configured, the field says so.
+   * The reason why the last {@link #check} failed, for example an unreachable archive, or empty if
+   * it succeeded. If no archive is configured, the field says so.
    */
   private Optional<String> problem;
 
@@ -284,11 +284,12 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Opens or closes the node according to the stops and promotions in the archive, and returns when
-   * the next check is due. This method blocks.
+   * Opens or closes the node according to the stops and promotions in the archive. This method
+   * blocks.
    *
    * @param hasUsedArchive returns true if this node has a record of reading a segment (an uploaded
    *     object with writes) from the configured archive location
+   * @return the delay until the next check
    */
   Next check(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     try {

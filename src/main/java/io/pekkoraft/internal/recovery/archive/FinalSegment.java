@@ -3,11 +3,11 @@ package io.pekkoraft.internal.recovery.archive;
 import java.util.Optional;
 
 /**
- * Identifies the archive segment (an uploaded object with a range of writes) up to which the
- * archive (the continuous backup) contains every write that a cluster acknowledged before {@code
- * ctl close} closed it for writes. A standby is a copy of the data that follows the archive. Once
- * it has applied this segment, it can take over without losing an acknowledged write. Later
- * segments may follow, but they contain no further acknowledged writes.
+ * Identifies the segment up to which the archive (the continuous backup) contains every write that
+ * a cluster acknowledged before {@code ctl close} closed the cluster for writes. A segment is an
+ * uploaded object with a range of writes. A standby is a copy of the data that keeps applying new
+ * segments. Once a standby has applied this segment, it can take over without losing an
+ * acknowledged write. Later segments may follow, but they contain no further acknowledged writes.
  *
  * @param stop the number of the {@link CloseAttempt} that closed the cluster
  * @param segment the number of the segment within the whole archive

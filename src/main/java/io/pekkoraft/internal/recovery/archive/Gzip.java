@@ -8,7 +8,8 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses the segments and catalogs of the backup archive in the gzip format.
+ * Compresses data in the gzip format for the {@link Archive}, which is a cluster's continuous
+ * backup.
  *
  * <p>All writes of a cluster are compressed here on a single thread, and Deflate is slowest on data
  * that it cannot shrink, such as encrypted or already compressed payloads. For large inputs, this

@@ -33,8 +33,9 @@ final class LastUpload implements BackgroundJob {
   /**
    * Creates the job.
    *
-   * @param hurryBases starts a run of the {@link BackgroundTasks}, which take a base backup (a full
-   *     backup) if one is due. Archived writes cannot be restored without a base backup
+   * @param hurryBases starts a run of the {@link BackgroundTasks} unless they are failing. These
+   *     tasks take a base backup (a full backup) if one is due. Archived writes cannot be restored
+   *     without a base backup
    */
   LastUpload(Archive archive, RunningCluster cluster, Archiver archiver, Runnable hurryBases) {
     this.archive = archive;

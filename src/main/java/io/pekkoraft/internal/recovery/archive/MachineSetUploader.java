@@ -18,9 +18,10 @@ import java.util.function.IntConsumer;
  * a period in which a single node writes the archive.
  *
  * <p>The archive's contents do not reliably show which folder is unused: an upload that has timed
- * out may still arrive, and a missing mount looks like an empty directory. In both cases two sets
- * could end up in the same folder, and one set would corrupt the other. This class therefore counts
- * the sets itself, which is possible because no other node writes to the generation.
+ * out may still arrive, and the archive looks empty while its file system is not mounted. In both
+ * cases two sets could end up in the same folder, and one set would corrupt the other. This class
+ * therefore counts the sets itself, which is possible because no other node writes to the
+ * generation.
  *
  * <p>A reader finds the sets by probing for their numbered manifests, so a long run of missing
  * numbers would hide the later sets. After a failed upload, this class therefore stores the
@@ -56,8 +57,8 @@ final class MachineSetUploader {
   /**
    * Uploads a set, reads it back to verify its checksums, and returns its folder.
    *
-   * @param latest the archive's newest catalog, which lists its segments (the uploads of the event
-   *     store's writes). The set records the number of the newest segment, so that a restore can
+   * @param latest the catalog of the archive's newest segment. A segment is one upload of the event
+   *     store's writes. The set records the number of the newest segment, so that a restore can
    *     order the set relative to the segments. The catalog must be obtained after the snapshots
    *     were taken, so that the set does not appear older than it is
    * @param files the files of the set; see {@link

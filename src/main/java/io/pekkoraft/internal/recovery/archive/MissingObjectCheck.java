@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
  * check, the archive's status would still report that point in time as restorable.
  *
  * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
- * weekly. This check therefore looks at names and sizes, and passes only suspicious segments to the
- * {@link DamageCheck}, which reads an object and records its loss. The check also notices when an
+ * weekly. This task therefore looks at names and sizes, and passes only suspicious segments to the
+ * {@link DamageCheck}, which reads an object and records its loss. This task also notices when an
  * operator has put a lost object back.
  *
  * <p>This class is not thread-safe.
@@ -27,8 +27,8 @@ import java.util.function.LongSupplier;
 final class MissingObjectCheck implements BackgroundTasks.Task {
 
   /**
-   * The time between two runs. A run lists all segments (120,000 for one week), which is too
-   * expensive to do in each of the archiver's upload rounds.
+   * The time between two runs. A run lists all segments (120,000 for one week with the default
+   * settings), which is too expensive to do each time the {@link Archiver} uploads a segment.
    */
   static final Duration INTERVAL = Duration.ofMinutes(10);
 
@@ -39,8 +39,9 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   private static final int MIN_SEGMENT_BYTES = 128;
 
   /**
-   * The maximum number of segments that one step checks. The limit keeps steps short, because each
-   * segment that is missing from the listing needs a separate request.
+   * The maximum number of segments that one call of {@link BackgroundJob#step} checks. The limit
+   * keeps these calls short, because each segment that is missing from the listing of its folder
+   * needs a separate request.
    */
   private static final int SEGMENTS_PER_STEP = 100;
 
@@ -110,8 +111,8 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     private final Deque<BackupChain> chains = new ArrayDeque<>();
 
     /**
-     * The number of the first segment that is not yet known to exist. The number never decreases,
-     * so a segment that belongs to several overlapping chains is not checked again.
+     * The number of the next segment to check. The number never decreases, so an intact segment
+     * that belongs to several overlapping chains is checked only once.
      */
     private long segment;
 

@@ -29,11 +29,10 @@ import java.util.stream.Stream;
  * search. One upload every 5 seconds (the default) makes 17,280 segments a day, and searching them
  * takes about 40 requests.
  *
- * @param lastGeneration the number of the highest archive generation that has started; 0 if the
- *     archive's location (a directory or bucket) contains no archive
+ * @param lastGeneration the highest archive generation number for which the search found a marker;
+ *     0 if it found none
  * @param catalog the catalog of the newest segment that can be read completely. The node that
- *     uploaded the segment may not have verified the upload or reported the segment as restorable
- *     yet
+ *     uploaded the segment might not have verified the upload yet
  * @param damage the read error, if a newer segment exists but cannot be read
  */
 record NewestSegment(
@@ -46,7 +45,7 @@ record NewestSegment(
 
   /**
    * The maximum number of times that a search probes ahead and continues. Without a limit, the
-   * search might not finish, because a running archiver keeps adding objects.
+   * search might not finish, because the node that writes the archive keeps adding objects.
    */
   private static final int MAX_GAPS = 8;
 
@@ -72,9 +71,9 @@ record NewestSegment(
     // that folder too. But the folder may also be a leftover: an earlier archive at this location
     // was deleted, and one of its uploads arrived only afterward. A higher generation number
     // therefore does not prove that a segment is newer, so compare the SegmentIds instead. After
-    // such a deletion, the cluster writes here again only if an operator runs `ctl claim-archive`.
-    // Each SegmentId counts these operator overrides. The id with the higher count is newer. If the
-    // counts are equal, the segment's number within the whole archive decides.
+    // such a deletion, the cluster refuses to write here until an operator overrides the refusal
+    // with `ctl claim-archive`. Each SegmentId counts these overrides. The id with the higher count
+    // is newer. If the counts are equal, the segment's number within the whole archive decides.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }

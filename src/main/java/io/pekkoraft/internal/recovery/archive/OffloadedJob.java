@@ -12,13 +12,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Runs the steps of a {@link BackgroundJob} on a separate executor, one at a time, instead of
- * inside the job's actor. The jobs of the backup archive need this because a request to the object
- * store can hang for minutes, or forever on a lost network mount. Inside an actor, such a request
+ * inside the job's actor. The jobs of the backup archive need this because a call to the object
+ * store can hang for minutes, or forever on a lost network mount. Inside an actor, such a call
  * would prevent the actor system from terminating.
  *
- * <p>As an {@link Executor}, this class also acts as the job's mailbox: it runs each submitted
- * request between two steps of the job, and then triggers a step. A request can therefore access
- * the job's fields without a lock.
+ * <p>As an {@link Executor}, this class also acts as the job's mailbox: it runs each request (a
+ * submitted {@code Runnable}) between two steps of the job, and then triggers a step. A request can
+ * therefore access the job's fields without a lock.
  *
  * <p>This class is thread-safe.
  */

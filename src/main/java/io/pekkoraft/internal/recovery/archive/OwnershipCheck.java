@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  *
  * <p>Comparing the ids of the event store's Raft groups is not enough. A staging cluster on cloned
  * disks has the same ids as production, and a missing mount looks like a new archive. The check
- * therefore also uses what the nodes have recorded on their disks ({@link LastSeenSegment}). It
- * forbids writing in five cases:
+ * therefore also uses what each node has recorded on its disk ({@link LastSeenSegment}), which the
+ * nodes send in their {@link ArchiveReport}s when asked. The check forbids writing in five cases:
  *
  * <ol>
  *   <li>The archive has different group ids.
@@ -29,12 +29,12 @@ import java.util.stream.Stream;
  *       back, or is not mounted.
  *   <li>The last writes in the archive are not part of this cluster's history, or it can no longer
  *       be proved that they are.
- *   <li>At least half of the responding nodes that have such a record have a different name or path
- *       than before, as clones would.
+ *   <li>Of the responding nodes that have recorded a segment, at least half have changed their node
+ *       name or the path of their data directory since then, as clones would.
  *   <li>Another cluster is writing to the archive at this moment.
  * </ol>
  *
- * <p>Example for case 5: a clone starts and finds segment 42, which none of its running nodes has
+ * Example for case 5: a clone starts and finds segment 42, which none of its running nodes has
  * written. It waits for two upload intervals without a new segment (10 seconds by default).
  * Segments 43 and 44 appear instead, so the clone does not write. After an ordinary crash of the
  * archiver, no new segment would appear, and the next archiver would continue with segment 43.
@@ -184,8 +184,7 @@ final class OwnershipCheck {
    * @param isUrgent whether an upload is needed immediately, for example because a node is
    *     stopping. This node then does not wait to see whether another cluster is writing, unless it
    *     has already seen an unknown archiver add a segment
-   * @return the new archive generation, or empty if the node should retry in the archiver's next
-   *     round
+   * @return the new archive generation, or empty if the node should try again later
    * @throws BackupException with the reason {@code REFUSED} if a check fails and an operator must
    *     act
    */
@@ -357,9 +356,9 @@ final class OwnershipCheck {
   }
 
   /**
-   * Returns an objection if at least half of the nodes with a saved record have changed their name
-   * or path (case 4 in the class comment). Individual nodes move during normal operation, but in a
-   * cloned cluster all nodes have moved.
+   * Returns an objection if at least half of the nodes that have recorded a segment have since
+   * changed their name or the path of their data directory (case 4 in the class comment).
+   * Individual nodes move during normal operation, but in a cloned cluster all nodes have moved.
    */
   private static Optional<String> checkDisksNotMoved(List<ArchiveReport> reports) {
     var moved =

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionException;
  * while a restore or a standby (a copy of the data that follows the archive) applies the current
  * segment.
  *
- * <p>One week of archive has 120,000 segments, most of which are small. Requesting them one after
- * the other, at 20 ms each, would add 40 minutes to a restore.
+ * <p>With one segment every 5 seconds, one week of archive has 120,000 segments, most of which are
+ * small. Requesting them one after the other, at 20 ms each, would add 40 minutes to a restore.
  *
  * <p>This class is not thread-safe.
  */

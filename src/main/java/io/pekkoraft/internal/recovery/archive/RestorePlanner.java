@@ -27,9 +27,10 @@ import java.util.stream.Stream;
  * the restore is impossible, the error explains why, and what can be restored instead. The planner
  * needs only the archive, not a running cluster.
  *
- * <p>A segment is a numbered object with a range of writes. Each segment starts with an {@link
- * ArchiveCatalog}, the archive's table of contents as of that segment. A {@link BackupChain} is a
- * base backup with the unbroken sequence of segments after it. A {@link TrustedTimeRange} is a
+ * <p>A segment is a numbered object (a file in the archive) with a range of writes. Each segment
+ * starts with an {@link ArchiveCatalog}, the archive's table of contents as of that segment. A
+ * {@link BackupChain} is a base backup with the unbroken sequence of segments after it. A base
+ * backup is <em>usable</em> if the catalog has a chain for it. A {@link TrustedTimeRange} is a
  * period in which the cluster's clocks did not jump, so that the timestamps of its writes are
  * reliable. Old objects <em>expire</em>, which means that {@link ArchiveExpiry} deletes them after
  * the retention period.
@@ -86,8 +87,8 @@ public final class RestorePlanner {
   }
 
   /**
-   * Returns a copy of this planner that reports to {@code listener} any missing or corrupt object
-   * that its reads find.
+   * Returns a copy of this planner that notifies {@code listener} when a segment or base backup
+   * that it needs is missing or corrupt.
    */
   public RestorePlanner reportingTo(Consumer<ArchiveDamage> listener) {
     return new RestorePlanner(archive, catalog, damagedEnd, listener);
@@ -117,8 +118,8 @@ public final class RestorePlanner {
   }
 
   /**
-   * Returns true if the location contains at least one segment, even a corrupt segment. If it does
-   * not, the location may not be an archive at all.
+   * Returns true if the archive's storage location contains at least one segment, even a corrupt
+   * segment. Otherwise, the location may not be an archive at all.
    */
   boolean hasSegments() {
     return catalog.isPresent() || damagedEnd.isPresent();

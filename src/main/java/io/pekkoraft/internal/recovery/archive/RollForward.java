@@ -97,7 +97,10 @@ public final class RollForward {
     return end;
   }
 
-  /** Returns the offset up to which writes are restored. */
+  /**
+   * Returns the offset up to which writes are restored. If the offset falls within an atomic write,
+   * the rest of that write is restored too.
+   */
   public long offset() {
     return end.offset();
   }

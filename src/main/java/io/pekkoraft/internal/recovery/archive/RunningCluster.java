@@ -41,13 +41,13 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The implementation of {@link ArchivedCluster} for a real node, through which the backup archive
- * accesses the cluster.
+ * The implementation of {@link ArchivedCluster} for a real node. The archive (the continuous
+ * backup) accesses the cluster through this class.
  *
  * <p>Event groups are the Raft groups that store the event store's entities, and each group commits
  * its writes in numbered batches. A replica's <em>backlog</em> consists of the batches that the
  * replica retains until they have been archived. The <em>archiver</em> is the node that leads the
- * first event group, and only this node uploads the batches to the archive.
+ * first event group. Only the archiver uploads the batches to the archive.
  *
  * <p>This class implements both sides of the archive's requests between nodes. It asks the other
  * nodes for their {@link ArchiveReport}s, for the last batch that each of their replicas has
@@ -80,7 +80,7 @@ final class RunningCluster implements ArchivedCluster {
    */
   enum Kind {
     REPORT,
-    /** Requests the report, and also asks the archiver to start an upload round immediately. */
+    /** Requests the report, and also asks the archiver to start its next upload immediately. */
     AWAITED_REPORT,
     /**
      * Requests the report, and also passes an operator's override of the {@link OwnershipCheck}
@@ -124,8 +124,8 @@ final class RunningCluster implements ArchivedCluster {
     void onDamage(ArchiveDamage damage);
 
     /**
-     * Handles a request for a new base backup. The result is true if this node is the archiver and
-     * has recorded the request.
+     * Handles a request for a new base backup (a full backup in the archive). The result is true if
+     * this node is the archiver and has recorded the request.
      */
     CompletionStage<Boolean> requestBase();
   }
@@ -205,8 +205,8 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns the last batch that a replica on this node has applied, if the replica is available.
-   * This method blocks.
+   * Returns the last batch that a replica on this node has applied, or empty if the replica is not
+   * running as a member of its group. This method blocks.
    */
   private Optional<BatchPosition> positionOf(OwnPeer own) {
     return NodeStore.ifUsed(system)
@@ -323,7 +323,7 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns the last batch that each available event group replica on this node has applied. This
+   * Returns the last batch that each running event group replica on this node has applied. This
    * method blocks.
    */
   List<BatchPosition> ownPositions() {

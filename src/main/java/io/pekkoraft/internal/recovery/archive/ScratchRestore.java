@@ -31,8 +31,8 @@ import java.util.function.Consumer;
  * purposes: the restore drill, which is a test restore that proves that a backup is usable, and
  * reading a single entity as it was at a given time.
  *
- * <p>The methods block, and throw a {@link BackupException} on failure. An instance can be used
- * only once.
+ * <p>The methods block. They throw a {@link BackupException} if the backup or the archive cannot be
+ * restored. An instance can be used only once.
  */
 public final class ScratchRestore {
   private final ScratchArea scratch;

@@ -170,10 +170,12 @@ final class SegmentBuilder {
   }
 
   /**
-   * Returns true if the built segment omits a write that ends at or before the target offset. This
-   * happens if the segment was full. It also happens if the target lies inside a write of several
-   * events, each of which has its own offset. A write must not be split, so the segment then ends
-   * before that write. Any writes of other groups between that end and the target are omitted too.
+   * Returns true if the built segment may omit a write that ends at or before the target offset.
+   * This is the case if the segment was full.
+   *
+   * <p>It can also be the case if the target lies inside a write of several events, each of which
+   * has its own offset. A write must not be split, so the segment then ends before that write. The
+   * result is true if this also omits a write of another group that ends at or before the target.
    */
   boolean isPartial() {
     return isPartial;
@@ -218,8 +220,7 @@ final class SegmentBuilder {
      * identifies.
      *
      * <p>Throws {@link Diverged} if the archive has a later batch than that, or ends at the same
-     * batch number but with another running hash. In both cases, a clone of this cluster has
-     * written to the archive.
+     * batch number but with another running hash.
      */
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();

@@ -15,19 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A job that keeps all nodes running during a shutdown of the whole cluster, until the backup
- * archive contains the last commands of the machine groups (the Raft groups that run the
+ * A job that keeps all nodes running during a shutdown of the whole cluster, until the archive (the
+ * continuous backup) contains the last commands of the machine groups (the Raft groups that run the
  * application's state machines through {@code ClusterRaft}).
  *
  * <p>The archive normally receives a snapshot of a machine group only every few minutes, and taking
  * a snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
  * be missing the commands of those minutes.
  *
- * <p>Each stopping node runs the job. The job finishes immediately if another node with replicas
- * keeps running, as in a rolling restart, or if a group has already lost its majority. Otherwise,
- * all nodes sort the stopping nodes in the same order. The first node asks the archiver (the node
- * that writes the archive) to upload everything, and then lets the other nodes continue their
- * shutdown.
+ * <p>Each stopping node that has a data directory and accepts writes runs the job. The job finishes
+ * immediately if another node with replicas keeps running, as in a rolling restart, or if a group
+ * has already lost its majority. Otherwise, all nodes sort the stopping nodes in the same order.
+ * The first node asks the archiver (the node that writes the archive) to upload everything, and
+ * then lets the other nodes continue their shutdown.
  *
  * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
  * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has

@@ -197,8 +197,8 @@ record TrustedTimes(
       if (!write.time().isTrusted() || isInFuture || hasSteppedBack || isRevoked(millis)) {
         close();
       } else if (continuesOpenRange(millis)) {
-        // Do not extend the range beyond the start of the round, because a write that was
-        // acknowledged after that time may not be archived until the next segment.
+        // If the round has a trusted start time, do not extend the range beyond it. A write that
+        // was acknowledged after that time may not be archived until the next segment.
         var complete =
             round.began().filter(ClockReading::isTrusted).map(ClockReading::millis).orElse(millis);
         extend(write.last(), Math.min(millis, complete));

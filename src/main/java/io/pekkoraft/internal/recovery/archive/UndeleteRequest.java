@@ -19,8 +19,9 @@ import java.util.concurrent.CompletionStage;
  * <p>An operator can <em>replace</em> the payload of a stored event, for example to remove personal
  * data. If that happened after the archived time, the archived entity still has the old payload.
  *
- * @param content the archived entity. The node sets its {@code expectedSequenceNr} to the entity's
- *     current highest sequence number, which the event store keeps when an entity is deleted
+ * @param content the archived entity. The node sets {@code content.expectedSequenceNr} to the
+ *     entity's current highest sequence number, which the event store keeps when an entity is
+ *     deleted
  * @param replacedAt the offset (the position in the order of all writes) at which a payload of the
  *     archived entity was last replaced, or 0 if no payload was replaced
  * @param force whether to proceed in two cases that are otherwise rejected. In the first case, the
@@ -79,13 +80,14 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
    * is skipped if {@code force} is set.
    *
    * <p>The deleted first events are not brought back, which can harm a view (a projection's read
-   * model in the event store). The view may have no rows for the entity, because its handler has
-   * deleted them, or because the view was built after the entity was deleted. Such a view would
-   * build rows from the later events alone.
+   * model in the event store). The view may have no rows for the entity, because the projection's
+   * handler has deleted them, or because the view was built after the entity was deleted. Such a
+   * view would build rows from the later events alone.
    *
-   * <p>The check ignores a projection that already reports a gap (events that were removed before
-   * it read them). It also ignores the events up to {@code erasedAt}, the sequence number of an
-   * earlier deletion of the whole entity, because the entity started anew after that deletion.
+   * <p>The check ignores a projection that already has a known gap (events that were removed before
+   * the projection read them). The check also ignores the events up to {@code erasedAt}, the
+   * sequence number of an earlier deletion of the whole entity, because the entity started anew
+   * after that deletion.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

@@ -91,8 +91,8 @@ public final class BackupDirectory {
    * Opens a backup. Verifies the manifest, and checks that no file is missing or has been emptied.
    * The contents of the data files are not read.
    *
-   * @param folder the backup's folder within the store, which is either empty or ends with {@code
-   *     /}
+   * @param folder the backup's folder within {@code store}. The name is either empty or ends with
+   *     {@code /}
    */
   public BackupDirectory(ObjectStore store, String folder) {
     this.store = store;
@@ -162,9 +162,8 @@ public final class BackupDirectory {
   }
 
   /**
-   * Returns the names of all files that have a checksum, except the manifest. A backup in the
-   * archive can have files with a checksum that the manifest does not name, and these files are
-   * included.
+   * Returns the names of all files that have a checksum, except the manifest. For a backup in the
+   * archive, the result can include files that the manifest does not name.
    */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
@@ -401,7 +400,7 @@ public final class BackupDirectory {
 
   /**
    * Reads the next chunk, which is empty at the end of the stream. {@link
-   * InputStream#readNBytes(int)} is not used, because it reads in pieces of only 8 KiB.
+   * InputStream#readNBytes(int)} is not used, because it reads in small pieces.
    */
   private static byte[] nextChunk(InputStream in) throws IOException {
     var chunk = new byte[BUFFER_BYTES];

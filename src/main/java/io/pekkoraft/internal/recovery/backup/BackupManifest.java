@@ -35,10 +35,11 @@ import java.util.stream.Stream;
 /**
  * Describes the contents of a backup. The manifest is stored as the file {@code manifest.json}.
  *
- * <p>A backup can contain three kinds of groups: event groups, which hold the event store's data;
- * machine groups, which run the state machines of {@code ClusterRaft}; and plain groups, whose
- * peers the application spawns itself. The archive (the continuous backup) also uses this format
- * for <em>snapshot sets</em>, which contain only snapshots of machine groups.
+ * <p>A backup can contain three kinds of groups: event groups, which hold the data of the event
+ * store (the replicated journal); machine groups, which run the state machines of {@code
+ * ClusterRaft}; and plain groups, whose peers the application spawns itself. The archive (the
+ * continuous backup) also uses this format for <em>snapshot sets</em>, which contain only snapshots
+ * of machine groups.
  *
  * @param format the format version of the data
  * @param time the time at which the backup started, in ISO 8601. For a snapshot set, it is the time
@@ -47,7 +48,8 @@ import java.util.stream.Stream;
  *     store
  * @param replicas the number of replicas of each event group and machine group; 0 if the node ran
  *     only plain groups, and in a snapshot set
- * @param cluster whether the event groups and machine groups ran on Pekko Cluster
+ * @param cluster whether the event groups and machine groups ran on Pekko Cluster; false in a
+ *     snapshot set
  * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
  *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
  *     The list contains the groups from which no snapshot could be obtained. It also repeats the
@@ -86,10 +88,9 @@ record BackupManifest(
    *     batches that the group has applied
    * @param lastScrub the start time of the last scrub (the background check for corrupt data) that
    *     found all data of the copied replica correct
-   * @param erasureMark the checkpoint may still contain data that was deleted at or after this
-   *     time. A deletion at first only hides the data, and the replica erases the bytes from its
-   *     files later. This is the time of the oldest deletion that the copied replica had not erased
-   *     yet
+   * @param erasureMark the time of the oldest deletion whose data may still be in the checkpoint,
+   *     or a time in the far future if the time of that deletion is unknown. A deletion at first
+   *     only hides the data, and the replica erases the bytes from its files later
    */
   record EventGroup(
       BatchPosition position,

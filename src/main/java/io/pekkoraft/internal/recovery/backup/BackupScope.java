@@ -15,8 +15,9 @@ public record BackupScope(
     Placement placement, MachineSnapshots machines, Optional<EventGroups> eventGroups) {
 
   /**
-   * Throws an {@code IllegalStateException} if the groups have not been placed on nodes yet. Until
-   * then, this node does not know which groups the cluster has.
+   * Throws an {@code IllegalStateException} if this node has not yet learned where the groups are
+   * placed (see {@link Placement#placed}). Until then, this node does not know which groups the
+   * cluster has.
    */
   static void requirePlaced(Placement placement) {
     if (!placement.placed().toCompletableFuture().isDone()) {

@@ -80,12 +80,13 @@ public final class BackupSource implements BackupContent {
 
   /**
    * Takes the snapshots and the database checkpoints for a new backup. This method does not block.
-   * A failed step is retried for 20 seconds, after which the result fails with the reason.
+   * A failed attempt to take a snapshot or a checkpoint is retried for 20 seconds, after which the
+   * result fails with the reason.
    *
    * @param isForArchive if true, a machine group that provides no snapshot within {@link
-   *     #ARCHIVE_PATIENCE} is listed as missing in the backup's manifest instead of failing the
-   *     backup. An unavailable machine group must not prevent the archive from backing up the event
-   *     store
+   *     #ARCHIVE_PATIENCE} is listed as missing in the {@link BackupManifest} instead of failing
+   *     the backup. An unavailable machine group must not prevent the archive from backing up the
+   *     event store
    */
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
@@ -111,8 +112,9 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Opens a source like {@link #open}, but only with the event groups. This is sufficient for
-   * {@code ctl export}, which converts only the event store's data to JSON Lines.
+   * Opens a source like {@link #open}, but only with the event groups. This is sufficient for the
+   * command {@code pekko-raft ctl export}, which converts only the event store's data to JSON
+   * Lines.
    */
   static CompletableFuture<BackupSource> ofEventStore(
       ActorSystem<?> system, BackupNode node, EventGroups data, BooleanSupplier isCancelled) {

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * An input stream that takes a backup, and encodes it as {@link BackupFrame}s for a {@link
  * BackupWriter}.
  *
- * <p>Each chunk is fetched only when the reader asks for it, so the reader sets the pace for all
- * nodes. A failure is not thrown, but is sent as the last frame. The stream must be used by only
- * one thread at a time.
+ * <p>The stream requests each chunk from the {@link BackupSource} only when the reader asks for it,
+ * so the reader sets the pace. A failure is not thrown, but is sent as the last frame. The stream
+ * must be used by only one thread at a time.
  */
 final class BackupStream extends InputStream {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);

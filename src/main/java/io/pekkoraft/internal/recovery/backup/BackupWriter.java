@@ -66,12 +66,14 @@ public final class BackupWriter {
   }
 
   /**
-   * Writes the backup, and blocks until it is durable. After any failure, the files that were
-   * written are deleted.
+   * Writes the backup, and blocks until it is durable. After a failure or a cancellation, the files
+   * that were written are deleted.
    *
    * @param source opens the stream of frames. It is called only after the directory has been found
    *     to be usable
-   * @throws BackupException if the directory already contains data, or if the backup fails
+   * @throws BackupException if the directory already contains data, or if the transfer or a write
+   *     fails
+   * @throws CancellationException if the backup is canceled
    */
   public BackupInfo write(Supplier<InputStream> source) {
     var target = new NewDirectory(directory);
@@ -115,9 +117,9 @@ public final class BackupWriter {
     var json = next(in, Kind.MANIFEST).content();
     var manifest = BackupManifest.parse(json.array());
     var store = new DirectoryStore(directory);
-    // Create the manifest only if it does not exist, and before noting any file for cleanup. If two
-    // backups are written to the same directory, the second must neither replace nor delete a file
-    // of the first.
+    // Create the manifest (the file that describes the backup's contents) only if it does not
+    // exist, and before noting any file for cleanup. If two backups are written to the same
+    // directory, the second must neither replace nor delete a file of the first.
     if (!store.create(BackupManifest.FILE, json.array())) {
       throw new FileAlreadyExistsException(BackupManifest.FILE);
     }

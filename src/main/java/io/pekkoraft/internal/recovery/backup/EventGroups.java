@@ -10,8 +10,8 @@ import java.util.List;
 
 /**
  * Bundles the components through which a backup or the archive (the continuous backup) accesses the
- * cluster's event groups (the groups that store the event store's entities) and its machine groups
- * (the groups of {@code ClusterRaft}).
+ * cluster's event groups and machine groups. Event groups are the Raft groups that store the
+ * journal's data. Machine groups run the application's own state machines.
  */
 public record EventGroups(
     Placement placement,

@@ -129,8 +129,7 @@ public final class GroupRewrite {
       loader.finish();
     } finally {
       // Delete the scratch directory durably. Its files may still contain the bytes of data that
-      // the application has deleted, which must not stay on disk, and no later step would remove
-      // the directory.
+      // the application has deleted, which must not stay on disk.
       files.delete(scratch);
       files.sync(scratch.getParent());
     }
@@ -156,14 +155,14 @@ public final class GroupRewrite {
    *
    * <ul>
    *   <li>The result is at least the highest offset that the groups have stored.
-   *   <li>After a clock fault, a group may assign offsets that are ahead of the clock by a stored
-   *       amount. The result is then at least the offset that this group can have reached by {@code
-   *       nowMicros}.
+   *   <li>Offsets are derived from the clock (see {@code HybridClock}). After a clock fault, a
+   *       group's offsets may stay ahead of the clock, and the group stores the difference. The
+   *       result is then at least the offset that this group can have reached by {@code nowMicros}.
    * </ul>
    *
-   * The backed-up cluster may have kept writing after the backup, with offsets that are derived
-   * from the clock. The result normally need not cover those writes, because the restored cluster
-   * takes its offsets from the clock too (see {@code HybridClock}), so they are higher anyway.
+   * The backed-up cluster may have kept writing after the backup. The result normally need not
+   * cover those writes, because the restored cluster derives its offsets from a later time, which
+   * makes the new offsets higher anyway.
    *
    * <p>Unlike {@link StagedGroups#offsetBound}, this method also works before {@link #finish} has
    * been called.

@@ -63,7 +63,7 @@ final class LastBackup {
     }
     last = Optional.of(backup);
     try {
-      // A node that stores no replicas has no data directory.
+      // Not every node has a data directory.
       if (Files.isDirectory(dataDirectory)) {
         file.write(backup);
       }

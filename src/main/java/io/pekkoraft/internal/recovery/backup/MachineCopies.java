@@ -71,8 +71,8 @@ public final class MachineCopies implements AutoCloseable {
    *
    * @param began the time at which copying started. The snapshots include all commands that were
    *     committed before this time
-   * @param ended the time at which copying finished. The snapshots include no command after this
-   *     time
+   * @param ended the time at which copying finished. The snapshots include no command that was
+   *     committed after this time
    * @param unchanged the groups that were not copied because they have not changed, each mapped to
    *     the archive folder that contains its current snapshot
    */

@@ -169,8 +169,7 @@ public final class MachineSnapshots {
    * snapshot of a group that has not changed.
    *
    * @param lastChanged the index of the last entry that counts as a change of the group's state.
-   *     The later entries, such as the no-op of a new leader, make no difference to a restore, and
-   *     need no new snapshot
+   *     The later entries, such as the no-op of a new leader, need no new snapshot
    * @param lastIndex the index of the last entry in the leader's log
    */
   public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
@@ -189,8 +188,8 @@ public final class MachineSnapshots {
     }
 
     /**
-     * Returns true if the existing snapshot whose last index is {@code snapshot} restores the same
-     * state as a new snapshot would.
+     * Returns true if the existing snapshot whose last index is {@code snapshot} includes {@link
+     * #lastChanged} and does not extend beyond the log, so that no new snapshot is needed.
      */
     public boolean isCoveredBy(LogIndex snapshot) {
       return snapshot.isAtLeast(lastChanged) && lastIndex.isAtLeast(snapshot);
@@ -199,8 +198,8 @@ public final class MachineSnapshots {
 
   /**
    * Returns the end of the log of each of the {@link #groups}, keyed by group name. The value is
-   * empty if the group has no leader, or if no quorum confirms that it is still in the leader's
-   * term (see {@link ConfirmedLeader}).
+   * empty unless the group has a leader and a quorum of its peers is still in that leader's term
+   * (see {@link ConfirmedLeader}).
    *
    * @param countsElapsedTime true to count every log entry as a change while a replicated timer
    *     that the state machine has started is pending. Each entry records how much time has passed

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
 
 /**
  * The directory into which a backup or a restore writes. The directory must be new or empty, so
- * that no data is overwritten. This class remembers which directories did not exist beforehand, so
- * that {@link #undo} can restore the original state after a failure.
+ * that no data is overwritten, unless an interrupted restore is resumed in it. This class remembers
+ * which directories did not exist beforehand, so that {@link #undo} can restore the original state
+ * after a failure.
  */
 public final class NewDirectory {
   /**

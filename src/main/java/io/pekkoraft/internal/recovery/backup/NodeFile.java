@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * A small checksummed file that stores one value as JSON, such as the description of the last
- * backup. The file is in a node's data directory, which holds all data that the node stores. The
+ * backup. The file is in a node's data directory (the setting {@code pekko-raft.data-dir}). The
  * methods perform blocking I/O.
  */
 public record NodeFile<T>(ChecksummedFile file, Class<T> type) {

@@ -13,10 +13,10 @@ import java.util.TreeMap;
 
 /**
  * Determines the layout of a restored cluster. The operator's {@link RestoreTarget} may leave
- * options such as the number of event groups (the Raft groups that store the event store's
- * entities) or replicas unset. This class fills in those options from the backup, and rejects
- * combinations that cannot work, such as more replicas than data directories. A data directory
- * holds all data that one node stores.
+ * options unset, such as the number of replicas or of event groups (the Raft groups that store the
+ * data of Pekko Persistence). This class fills in those options, usually from the backup. It also
+ * rejects combinations that cannot work, such as more replicas than data directories. A data
+ * directory holds all data that one node stores.
  */
 public final class RestorePlan {
 
@@ -75,8 +75,8 @@ public final class RestorePlan {
   }
 
   /**
-   * Returns the zone of each directory of the target. If the target specifies no zones, each zone
-   * is the empty string.
+   * Returns the zone of each data directory of the target. A zone is a set of nodes that may fail
+   * together. If the target specifies no zones, each zone is the empty string.
    *
    * @throws BackupException if the target specifies zones, but not exactly one for each directory
    */

@@ -41,8 +41,8 @@ public final class RestoredPeers {
    *
    * @param id the id of the data directory. If {@code cluster} has no directory with this id, no
    *     peers are written
-   * @param snapshots the snapshots from which the groups that run the application's state machines
-   *     start, keyed by group name
+   * @param snapshots the initial snapshot of each group that runs a state machine of the
+   *     application, keyed by group name
    * @param storage opens the Raft journal and snapshot storage in a directory
    */
   public static void write(

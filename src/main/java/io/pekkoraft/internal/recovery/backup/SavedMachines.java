@@ -131,9 +131,7 @@ public final class SavedMachines {
     return found.values();
   }
 
-  /**
-   * Returns the time as of which each chosen snapshot has its group's state, keyed by group name.
-   */
+  /** Returns, by group name, the time at which each group had the state in its chosen snapshot. */
   public SortedMap<String, Instant> times() {
     var times = new TreeMap<String, Instant>();
     found.forEach((name, saved) -> times.put(name, saved.time()));

@@ -87,11 +87,11 @@ public record SavedSnapshots(
   }
 
   /**
-   * Rejects the restore if {@code now} is before the time of the saved data, which means that
-   * either the local clock or the clock of the backup is wrong. Applications use a group's terms
-   * and log indexes as fencing tokens. A restored group derives its first term and index from the
-   * clock, so with a clock that is behind, it could repeat the tokens of the group that was backed
-   * up. The check always passes if there are no snapshots.
+   * Rejects the restore if {@code now} is more than {@link #CLOCK_TOLERANCE} before the time of the
+   * saved data, which means that either the local clock or the clock of the backup is wrong.
+   * Applications use a group's terms and log indexes as fencing tokens. A restored group derives
+   * its first term and index from the clock, so with a clock that is behind, it could repeat the
+   * tokens of the group that was backed up. The check always passes if there are no snapshots.
    *
    * @param restored the time up to which the event store's data is restored. The time of the saved
    *     data is the latest of this time and the times of the snapshots

@@ -8,10 +8,10 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * A temporary directory into which a command, such as an export, restores event groups (the Raft
- * groups that store the event store's entities) in order to read them. RocksDB can read only local
- * files, so reading even one entity from a backup requires a local copy of the entity's whole
- * group.
+ * A temporary directory into which the command-line tool restores event groups (the Raft groups
+ * that store the event store's entities) in order to read them, for example for an export. RocksDB
+ * can read only local files, so reading even one entity from a backup requires a local copy of the
+ * entity's whole group.
  *
  * <p>The copy may contain deleted data that the cluster has physically removed from its files since
  * the backup. Such data must not return to the disk of a serving node, so only the command-line

@@ -123,7 +123,8 @@ public final class StagedGroups implements AutoCloseable {
    *
    * @param progress is called with the number of bytes after each read. It may block to slow the
    *     restore down, or throw to cancel it
-   * @throws BackupException if the backup is corrupt
+   * @throws BackupException if a file of the backup is corrupt
+   * @throws StorageEngine.Damaged if the checkpoint and the batches do not belong together
    */
   public void fill(BackupDirectory backup, int group, LongConsumer progress) {
     discard(group);
@@ -194,8 +195,8 @@ public final class StagedGroups implements AutoCloseable {
   /**
    * Brings a copied checkpoint forward to the instant of the backup by applying the write batches
    * that the backup stores after the checkpoint. The resulting {@link BatchPosition} includes a
-   * running hash of the batches, so comparing it with the position in the backup's manifest shows
-   * that the checkpoint and the batches belong together.
+   * running hash of the batches, so comparing it with the position that the {@link BackupManifest}
+   * records shows that the checkpoint and the batches belong together.
    */
   private void applyBatches(BackupDirectory backup, int group, Path copy) {
     try (var store = new NewStore(files, copy)) {

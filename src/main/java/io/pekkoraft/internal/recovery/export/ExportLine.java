@@ -25,10 +25,10 @@ import java.util.Optional;
  * store and that {@code migrate from-export} reads. The nested records are bound to JSON, so their
  * component names are part of a public format. docs/journal/export-format.md defines each field.
  *
- * <p>Persistence ids and tags appear as the application uses them, without the prefix of their
- * namespace (tenant). An offset is the position of a write in the order of all writes to the store,
- * and 0 means that there is no offset. Offsets are written as strings, because tools such as jq
- * would round numbers of that size.
+ * <p>In a line that has a {@code namespace} (tenant), the persistence id and the tags appear as the
+ * application uses them, without the prefix of that namespace. An offset is the position of a write
+ * in the order of all writes to the store, and 0 means that there is no offset. Offsets are written
+ * as strings, because tools such as jq would round numbers of that size.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
@@ -211,9 +211,11 @@ public sealed interface ExportLine {
    * distinguishes it from an ordinary marker.
    *
    * @param topic the hash that identifies the tag or entity type of the deleted events
-   * @param offset the highest offset of the deleted events, or empty if it is unknown
-   * @param removedAt the offset at which the events' whole entity was deleted, or 0 if the events
-   *     were deleted in another way; see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
+   * @param offset the highest offset of the deleted events. If that offset is unknown, the value is
+   *     empty or {@link io.pekkoraft.internal.store.DeletionMark#UNKNOWN_OFFSET}
+   * @param removedAt the offset at which the events' whole entity was deleted, if projections that
+   *     start later may ignore the entity, and otherwise 0; see {@link
+   *     io.pekkoraft.internal.store.DeletionMark#removedAt}
    */
   record DeletionMark(
       int slice,
@@ -315,8 +317,8 @@ public sealed interface ExportLine {
    * @param origin the index keys and the hash of the payload that the row had when it was exported.
    *     An import uses the keys only if the payload has not been edited since. An export includes
    *     this field if the view has indexes
-   * @param indexKeys the index keys in an export of release 0.2.0, which has this field instead of
-   *     {@code origin}
+   * @param indexKeys the index keys in an export that Pekko Raft 0.2.0 wrote. Such an export has
+   *     this field instead of {@code origin}
    */
   record Row(
       String projection,

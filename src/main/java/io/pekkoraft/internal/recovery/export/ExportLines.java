@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  *
  * <p>An offset is the position of a write in the order of all writes to the event store. An
  * <em>incremental</em> export contains only the writes after a given offset. A <em>full</em> export
- * is neither incremental nor filtered by namespace, id prefix or tag.
+ * is neither incremental nor filtered by {@link Namespace}, persistence id prefix or tag.
  *
  * <p>The header comes first, followed by the selected entities with their events, snapshots and
  * durable states. A full export continues with the projections, the deletion markers and the
@@ -43,9 +43,9 @@ import java.util.stream.Stream;
  *
  * <p>A deletion marker lets a projection detect that it has missed deleted events. A refused offset
  * is a single offset from which a query has tried to resume without success, for example because a
- * restore from a backup had discarded that write. Such an offset may lie outside the ranges that
- * the header lists as invalid (see {@link #gaps}), so it is exported separately in order to remain
- * refused.
+ * restore from a backup had discarded the write with that offset. Such an offset may lie outside
+ * the ranges that the header lists as invalid (see {@link #gaps}), so it is exported separately in
+ * order to remain refused.
  */
 final class ExportLines {
   private final Selection selection;

@@ -43,8 +43,9 @@ public record ExportOffset(long next) {
 
   /**
    * Finds the highest offset of all event groups, and waits until every group has promised to write
-   * only above that offset. The result fails with a {@link SequenceConflict} if the offset in the
-   * request belongs to another store, or to writes that a restore has discarded.
+   * only above that offset. The result fails with a {@link SequenceConflict} if the store detects
+   * that the offset in the request is not part of its history, for example because a restore has
+   * discarded the write with that offset.
    */
   public static CompletionStage<ExportOffset> find(EventClient client, Request request) {
     return request

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 
 /**
- * Converts restored event groups (the Raft groups that store the event store's entities) into the
- * {@link ExportLine}s of an export. The export reads a local copy of the groups' databases rather
- * than the running cluster. The methods block.
+ * Converts the data of the event groups (the Raft groups that store the event store's entities)
+ * into the {@link ExportLine}s of an export. The export reads a local copy of the groups' databases
+ * rather than the running cluster. The methods block.
  */
 public final class Exporter {
   private Exporter() {}

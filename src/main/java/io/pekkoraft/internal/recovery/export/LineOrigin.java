@@ -12,7 +12,8 @@ import java.util.List;
  * the line with its origin. The origin is written in Base64, so that a search-and-replace of a name
  * across the whole file does not change the origin too.
  *
- * @param persistenceId the original persistence id, qualified by its namespace
+ * @param persistenceId the original persistence id, qualified by its {@code Namespace}, which
+ *     separates the ids of one tenant from those of other tenants
  */
 public record LineOrigin(String persistenceId, List<String> tags) {
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

@@ -142,9 +142,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
       try (channel) {
         Files.deleteIfExists(path);
       } catch (IOException ignored) {
-        // Ignore the failure, because no reader uses the temporary file. If this store holds the
-        // continuous backup, the file is normally deleted together with the old backup data in its
-        // folder.
+        // Ignore the failure, because no reader uses the temporary file.
       }
     }
   }

@@ -78,7 +78,7 @@ final class S3Store implements ObjectStore {
               .httpClientBuilder(UrlConnectionHttpClient.builder())
               .overrideConfiguration(it -> it.apiCallAttemptTimeout(ATTEMPT_TIMEOUT))
               // Use the SDK's newer checksums only where required, because not all servers support
-              // them and the stored objects have their own checksums.
+              // them. Each request that uploads content carries an MD5 hash instead.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
       address

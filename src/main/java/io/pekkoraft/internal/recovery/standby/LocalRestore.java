@@ -222,8 +222,8 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * Returns true if this command restores the same data as the interrupted command that chose the
-   * state {@code earlier}.
+   * Returns true if the state of the data that this command would restore matches {@code earlier},
+   * the state that an interrupted command chose to restore.
    *
    * <p>Both states must have the same event store offset (position in the order of all writes). If
    * the operator has requested a time, they must also have the same time. Otherwise their times may

@@ -117,8 +117,8 @@ public final class Promotion {
   private Optional<FinalSegment> fencedAt = Optional.empty();
 
   /**
-   * The data and the founding nodes with which the new cluster starts. The field is set in {@code
-   * CHOOSING}.
+   * The data with which the new cluster starts, and the nodes that bootstrap the cluster. The field
+   * is set in {@code CHOOSING}.
    */
   private Choice choice;
 
@@ -171,12 +171,12 @@ public final class Promotion {
   }
 
   /**
-   * The state that the archive can provide for the new cluster.
+   * The data that the archive can provide for the new cluster.
    *
-   * @param state the state, or empty if the archive cannot be read
+   * @param state the state of the data, or empty if the archive cannot be read
    * @param stop the final segment of the closed former cluster. It is present only if {@code state}
    *     contains all writes that the cluster has acknowledged
-   * @param losses sentences that explain why the state may be missing acknowledged writes
+   * @param losses sentences that explain why {@code state} may be missing acknowledged writes
    */
   private record Offer(
       Optional<ArchivedState> state, Optional<FinalSegment> stop, List<String> losses) {}
@@ -382,12 +382,12 @@ public final class Promotion {
   }
 
   /**
-   * Returns the number of the segment that was the newest in the archive when {@code ctl erase}
-   * last ran in the former cluster. A deletion only hides data, and that command removes the hidden
-   * bytes from the files. Each standby node must also remove the data that was deleted up to that
-   * segment, before it becomes a node of the new cluster.
+   * Returns an upper bound for the number of the segment that was the newest in the archive when
+   * {@code ctl erase} last ran in the former cluster. A deletion only hides data, and that command
+   * removes the hidden bytes from the files. Each standby node must also remove the data that was
+   * deleted up to that segment, before it becomes a node of the new cluster.
    *
-   * <p>The number comes from a note that {@code ctl erase} leaves in the archive. If the note is
+   * <p>The number comes from a note that the former cluster leaves in the archive. If the note is
    * missing or unreadable, the result is {@code Long.MAX_VALUE}, which makes the nodes remove all
    * deleted data from their files.
    */
@@ -599,11 +599,11 @@ public final class Promotion {
   }
 
   /**
-   * Chooses the state of the new cluster. If the archive's state is not the best candidate, the
-   * choice depends on the states in the nodes' reports. A report can be several seconds old, so a
-   * node that still applies segments may have passed the reported state. In that case, this method
-   * therefore waits up to {@link #FREEZE_TIMEOUT} for the nodes to report that they are frozen
-   * (have stopped applying segments), and uses only the reports of frozen nodes.
+   * Chooses the data with which the new cluster starts. If the archive's data is not the best
+   * candidate, the choice depends on the nodes' reports. This method then waits up to {@link
+   * #FREEZE_TIMEOUT} for the nodes to report that they are frozen (have stopped applying segments),
+   * and uses only the reports of frozen nodes. A report can be several seconds old, so a node that
+   * is not frozen may already have newer data than it has reported.
    */
   private void chooseWhileFrozen() {
     var reports = recentReports();

@@ -112,15 +112,15 @@ public final class Standby implements BackgroundJob {
    * Identifies the former cluster's latest run of {@code ctl erase} that this node has found in the
    * archive. That command removes deleted data from the cluster's files, and this node must remove
    * the data from its own files too. The value is the number of the segment that was the newest
-   * when the command ran.
+   * when the command ran, or {@code Long.MAX_VALUE} if that number is unknown.
    */
   private Optional<Long> erasure = Optional.empty();
 
   private boolean hasAnnouncedErasure;
 
   /**
-   * True if the last step had nothing to do. The next step then polls the archive even if the poll
-   * interval has not elapsed.
+   * True if the next poll of the archive does not have to wait for the poll interval to elapse, for
+   * example because the last step had nothing to do.
    */
   private boolean isIdle = true;
 
@@ -170,8 +170,7 @@ public final class Standby implements BackgroundJob {
    *     ignored
    * @param end the point to restore, or empty to follow the archive until the promotion
    * @param eraseWithin the time within which deleted data must be removed from this node's files
-   * @param run the id of the {@link LocalRestore} that runs this node, or empty if each node runs
-   *     its own command
+   * @param run the id of the {@link LocalRestore} that runs this node, if any
    */
   public record Options(
       Path directory,
@@ -183,10 +182,7 @@ public final class Standby implements BackgroundJob {
       Duration eraseWithin,
       Optional<String> run) {
 
-    /**
-     * Creates the options of a node that runs its own command, rather than being part of a {@link
-     * LocalRestore}.
-     */
+    /** Creates the options of a node that is not part of a {@link LocalRestore}. */
     public Options(
         Path directory,
         String node,

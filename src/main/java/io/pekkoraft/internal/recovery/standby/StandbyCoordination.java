@@ -39,7 +39,7 @@ import java.util.stream.IntStream;
  *   standby/node-N      the name and zone of a node, which uses the first free number N
  *   standby/report-N    the {@link StandbyReport} of node N. Reports are the only objects
  *                       that are overwritten
- *   standby/frozen      tells the nodes to stop following, because a promotion has started
+ *   standby/frozen      tells the nodes to restore no newer segments; written by a promotion
  *   standby/promotion   the {@link Decision}
  *   standby/unconfirmed lets the nodes finish although the archive does not confirm that the
  *                       former cluster rejects writes; written by backup promote --force
@@ -66,9 +66,9 @@ public record StandbyCoordination(ObjectStore store) {
   private static final String UNCONFIRMED = "unconfirmed";
 
   /**
-   * How long an interrupted restore can still be resumed, counted from the time at which its {@link
-   * Decision} was made. The time is long enough to restart a machine; see {@link
-   * Decision#requireRecent}.
+   * How long an interrupted restore can still be resumed if none of its directories is finished,
+   * counted from the time at which its {@link Decision} was made. The time is long enough to
+   * restart a machine; see {@link Decision#requireRecent}.
    */
   private static final Duration MAX_AGE_OF_RESUMED_DECISION = Duration.ofMinutes(5);
 
@@ -133,10 +133,10 @@ public record StandbyCoordination(ObjectStore store) {
    *     when it was shut out
    * @param takeover the facts with which {@link #standingIn} determines whether the former cluster
    *     has been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
-   * @param erasure the number of the segment that was the newest when {@code ctl erase} last
-   *     removed deleted data from the former cluster's files. Before a node finishes, it must
-   *     remove the data that was deleted up to that segment from its own files too. The value
-   *     {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
+   * @param erasure an upper bound for the number of the segment that was the newest when {@code ctl
+   *     erase} last removed deleted data from the former cluster's files. Before a node finishes,
+   *     it must remove the data that was deleted up to that segment from its own files too. The
+   *     value {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
    *     removed. Empty for a restore and for a promotion with {@code losses}, after which the
    *     operator is asked to run {@code ctl erase} again instead
    */

@@ -36,11 +36,11 @@ import java.util.stream.IntStream;
  * StandbyReplay} decides what to load next. A <em>cut</em> is the state of all event groups at one
  * position in the archive.
  *
- * <p>Flushing after every segment would fill the databases with tiny table files. They are
- * therefore flushed once a minute, and a small file, the <em>note</em>, records the cut that is
- * durable. After a crash, the databases may also contain any part of the later writes, which is a
- * state that the cluster never had. The note therefore also records how far the writes may have
- * gone. All writes are puts and deletes, so applying them again in order repairs the state.
+ * <p>Flushing after every segment would create many tiny table files. The databases are therefore
+ * flushed once a minute, and a small file, the <em>note</em>, records the cut that is durable.
+ * After a crash, the databases may also contain any part of the later writes, which is a state that
+ * the cluster never had. The note therefore also records how far the writes may have gone. All
+ * writes are puts and deletes, so applying them again in order repairs the state.
  *
  * <p>For example, suppose that the note records segment 10 as durable and segment 15 as the limit
  * of the writes. After a crash, the replay resumes with segment 11, and the data counts as

@@ -230,11 +230,13 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the id of the unfinished {@link LocalRestore} whose first directory is {@code path}, or
-   * empty if there is no such restore.
+   * Returns the id of the unfinished {@link LocalRestore} to which the directory belongs, or empty
+   * if there is no such restore.
    *
+   * @param path the first directory of the local restore that is about to start or resume
    * @param coordination gives access to the shared state that is stored at {@link #coordinationIn}
-   * @throws BackupException if a restore has already finished the directory
+   * @throws BackupException if the directory was finished by a restore that can no longer be
+   *     resumed
    */
   static Optional<String> runIn(Path path, StandbyCoordination coordination) {
     try {
@@ -531,9 +533,9 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns true if this directory has started to carry out a promotion, which begins with
-   * generating the {@link #token}. The data may have been changed for the new cluster, so it can no
-   * longer follow the archive.
+   * Returns true if the {@link #token} has been generated or this directory has been prepared. The
+   * data may then have been changed for the new cluster, so a standby can no longer apply new
+   * writes from the archive to it.
    */
   boolean hasBegunToFinish() {
     return note.token().isPresent() || note.isPrepared();
@@ -602,8 +604,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Deletes all files that have not been published, and releases the lock. The databases must be
-   * closed.
+   * Deletes the subdirectory {@code unfinished-restore}, and releases the lock. The databases must
+   * be closed.
    */
   void discard() {
     onDisk(

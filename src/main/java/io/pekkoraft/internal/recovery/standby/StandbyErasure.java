@@ -137,10 +137,10 @@ final class StandbyErasure {
    * its erasure mark has reached half of the deadline. Until then, deletions accumulate and share
    * one rewrite. The other half of the deadline remains for the rewrite itself.
    *
-   * <p>In two cases, a mark can be due as soon as it appears. First, the cluster may retain deleted
-   * events until the projections have read them, and remove their keys only then. The mark then has
-   * the time of the original deletion, which may already be half of the deadline ago. Second, a
-   * mark that is more than {@link #CLOCK_SKEW} in the future has an unknown age, and is due
+   * <p>A mark can be due as soon as it appears. It has the time of the original deletion in the
+   * cluster, which may already be half of the deadline ago. For example, the cluster may retain
+   * deleted events until the projections have read them, and remove their keys only then. A mark
+   * that is more than {@link #CLOCK_SKEW} in the future has an unknown age, and is also due
    * immediately.
    *
    * <p>To prevent such marks from causing continuous rewrites, the rewrites of a database start at

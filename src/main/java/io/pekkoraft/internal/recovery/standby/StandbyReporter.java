@@ -51,7 +51,7 @@ final class StandbyReporter {
    *
    * @param offsetBound computes {@link StandbyReport#offsetBound}, an upper bound for the event
    *     store offsets that the backed-up cluster can have assigned. It is called only if the report
-   *     is stored, because it reads the databases
+   *     is stored, because it reads the restored data
    */
   void report(StandbyReport report, LongSupplier offsetBound) {
     if (printed.map(report::isNewsAfter).orElse(true) || sincePrint.hasPassed(PRINT_INTERVAL)) {

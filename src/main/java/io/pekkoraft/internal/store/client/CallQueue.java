@@ -53,9 +53,9 @@ final class CallQueue {
   private long bytesInFlight;
 
   /**
-   * True if a list has ended with requests that must be sent again, and the client's timer has not
-   * ticked since. No list is sent during this time, so that an overloaded leader does not
-   * immediately receive the same requests again.
+   * True if a list has ended with requests that must be sent again, and the retry timer of the
+   * {@link WriterClient} has not fired since. No list is sent during this time, so that an
+   * overloaded leader does not immediately receive the same requests again.
    */
   private boolean isPaused;
 

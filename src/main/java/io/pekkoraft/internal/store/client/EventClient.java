@@ -110,8 +110,9 @@ public interface EventClient {
   }
 
   /**
-   * Asks all event groups for the progress of the projections, which shows the events that they
-   * still have to process. If these events are deleted, the store retains them for a limited time.
+   * Asks all event groups for the progress of the projections, which shows the events that each
+   * projection still has to process. If these events are deleted, the store retains them for a
+   * limited time.
    *
    * @param mayBeStale true if a deposed leader may answer
    */

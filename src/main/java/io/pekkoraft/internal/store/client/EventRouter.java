@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>This node's table must have the same id as the cluster's table. Otherwise, the node may
  *       have joined the cluster of another event store.
  *   <li>The table must record this node. Nodes that restart and cannot reach the existing Pekko
- *       Cluster may form a new one. Before they do so, they wait until the nodes in the table must
- *       have stopped. They would not wait for an unrecorded node, so an entity could run on that
- *       node and in the new cluster at the same time.
+ *       Cluster may form a new one. They first wait long enough for the recorded members of the
+ *       existing cluster to stop. They would not wait for an unrecorded node, so an entity could
+ *       run on that node and in the new cluster at the same time.
  * </ul>
  *
  * The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example
@@ -130,8 +130,8 @@ public final class EventRouter implements EventClient {
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
-        // Seed the random generator with the node's uid, which differs between nodes but is the
-        // same in each run of a simulation.
+        // Seed the random generator with the node's Pekko Cluster uid. The uid differs between
+        // nodes, but is reproducible in tests that simulate the cluster.
         new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
   }
 

@@ -56,9 +56,9 @@ public final class EventServer implements NodeService {
 
   /**
    * Registers the server as soon as this node has a committed placement table, which records the
-   * groups and the nodes that hold their replicas. It must not serve earlier, because the
-   * configured number of event groups may be wrong until the table confirms it. Without a cluster,
-   * this method does nothing.
+   * groups and the nodes that hold their replicas. The server must not accept requests earlier,
+   * because this node may be configured with a different number of event groups than the cluster
+   * has. Without a cluster, this method does nothing.
    */
   public static void start(
       ActorSystem<?> system,

@@ -12,8 +12,9 @@ import io.pekkoraft.PeerId;
 public interface EventTransport {
   /**
    * Submits a list of requests to the writer on the node of the given peer, without retrying. If
-   * the list is sent, each of its requests receives a result or a failure within the timeout of the
-   * list.
+   * the list is sent, each of its requests eventually receives a result or a failure. The timeout
+   * of the list limits the wait for each reply, and a large list or result may need several round
+   * trips.
    *
    * @return false if the node is unreachable, in which case nothing was sent
    */

@@ -119,8 +119,8 @@ final class FeedFormat {
   }
 
   /**
-   * Writes a feed's topic (a hash of its tag, entity type or persistence id) as an unsigned number,
-   * because a negative number would need ten bytes.
+   * Writes the hash of a feed's topic (see {@code FeedTopic}) as an unsigned number, because a
+   * negative number would need ten bytes.
    */
   private static void writeTopic(RecordOutput out, int hash) {
     out.number(Integer.toUnsignedLong(hash));

@@ -23,8 +23,8 @@ final class LocalReplicaReads {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicaReads.class);
 
   /**
-   * The time after which a local read is abandoned. A read that takes longer indicates a stalled
-   * disk, or a replica that is being reloaded.
+   * The time after which a local read is abandoned. A read that takes longer indicates a problem
+   * such as a stalled disk.
    */
   private static final Duration TIMEOUT = Duration.ofMillis(500);
 

@@ -58,8 +58,8 @@ public final class PayloadCodec {
    * Serializes and checks a value like {@link #encodeAsync(Object)}, and also passes the
    * deserialized copy to a callback.
    *
-   * @param onReadBack receives the deserialized copy of the value. It is not called for the
-   *     library's own types, which are not checked
+   * @param onReadBack receives the deserialized copy of the value. It is not called if the value's
+   *     serializer is one of the library's {@code ManifestSerializer}s, whose output is not checked
    */
   public CompletableFuture<Payload> encodeAsync(Object value, Consumer<Object> onReadBack) {
     return start(() -> withTransportInformation(() -> write(value, onReadBack)))

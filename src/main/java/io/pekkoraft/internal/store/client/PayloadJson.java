@@ -69,7 +69,7 @@ public final class PayloadJson {
 
   /**
    * Returns true if two payloads have the same fields, and their values have the same types and
-   * digits.
+   * digits. Also returns true if neither payload can be parsed.
    */
   static boolean isSame(ObjectMapper mapper, Payload one, Payload other) {
     Comparator<JsonNode> exactly = (a, b) -> a.equals(b) && a.asText().equals(b.asText()) ? 0 : 1;

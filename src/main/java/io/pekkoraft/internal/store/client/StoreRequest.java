@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is not thread-safe, so an instance has one owner at a time. While the request waits
  * to be sent, the owner is the {@link WriterClient} of its event group (the Raft group that stores
  * the requested data). The client sends several requests at once, and a {@link ListAttempt}
- * represents one such attempt. The attempt owns its requests while they are in flight, and returns
- * those that must be retried to the client.
+ * represents one attempt to send them. The attempt owns its requests while they are in flight, and
+ * returns those that must be retried to the client.
  */
 public final class StoreRequest<R> implements WriterClient.Message {
   /**
@@ -107,10 +107,11 @@ public final class StoreRequest<R> implements WriterClient.Message {
    * rejects the request without checking whether an earlier attempt was stored.
    *
    * <p>Second, some requests store nothing that identifies the request, so a retry can conflict
-   * with later writes. This concerns {@code Fenced} requests, such as deletions and an operator's
-   * replacement of an event, and {@code Undelete}, which restores a deleted entity. For example, a
-   * cleanup deletes a cart, the reply is lost, and the customer saves a new cart. The second
-   * attempt of the deletion then fails with a conflict.
+   * with later writes. This method assumes that this applies to {@link EventRequest.Fenced}
+   * requests, such as deletions and an operator's replacement of an event, and to {@code Undelete},
+   * which restores a deleted entity. For example, the application deletes a cart, the reply is
+   * lost, and the customer saves a new cart. The second attempt of the deletion then fails with a
+   * conflict.
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {

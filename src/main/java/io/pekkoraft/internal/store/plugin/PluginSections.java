@@ -104,8 +104,9 @@ public final class PluginSections {
    *
    * @param section the configuration of the plugin. It does not have to be part of the actor
    *     system's configuration, because Pekko also accepts a plugin configuration at run time
-   * @throws IllegalArgumentException if the section's namespace is missing, invalid, inherited from
-   *     another section, or different from the namespace of its {@code write-plugin}
+   * @throws IllegalArgumentException if a built-in section sets a namespace, or if the namespace of
+   *     a copy is missing, invalid, inherited from another section, or different from the namespace
+   *     of its {@code write-plugin}
    */
   Namespace namespaceOf(String path, Config section) {
     var isQuery = definesPlugin(section.root(), "query");

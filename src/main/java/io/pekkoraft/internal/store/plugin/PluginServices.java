@@ -83,8 +83,8 @@ public final class PluginServices implements Extension {
   }
 
   /**
-   * Connects the plugins to the event store, and creates the readers for queries. This method is
-   * called once, while the actor system starts.
+   * Connects the plugins to the event store, and creates the {@link NodeReaders}, which opens a
+   * reader for each query. This method is called once, while the actor system starts.
    */
   public void connect(EventClient client, long maxReaderBytes) {
     var clock = clock();

@@ -56,8 +56,8 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Creates an instance for the plugin with the given id, for use by a tool that works on that
-   * plugin's data.
+   * Creates an instance for the plugin with the given id, for code outside the plugin that works on
+   * the plugin's data.
    *
    * @throws IllegalArgumentException if {@code pluginId} is not the id of one of this library's
    *     replicated plugins
@@ -82,9 +82,9 @@ public final class PluginStore implements ApplicationValues {
    * tenants in the same event store. Callers must qualify persistence ids, entity types and tags
    * with this namespace before they use them in requests.
    *
-   * @throws IllegalArgumentException if the plugin's section has no valid namespace. This happens
-   *     for a section that the application has passed to Pekko at run time, instead of defining it
-   *     in the actor system's configuration. The error is thrown here and not in the plugin's
+   * @throws IllegalArgumentException if the plugin's section has no valid namespace. This can
+   *     happen if the application has passed the section to Pekko at run time, instead of defining
+   *     it in the actor system's configuration. The error is thrown here and not in the plugin's
    *     constructor, because a plugin that fails to start would never reply to the persistent
    *     actors that use it
    */
@@ -142,14 +142,17 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Returns the executor on which values are serialized. A plugin has only one actor, which a slow
-   * serializer must not block.
+   * Returns the executor on which the journal and the snapshot store serialize values. Each of
+   * these plugins has only one actor, which a slow serializer must not block.
    */
   public Executor serializers() {
     return shared.serializers;
   }
 
-  /** Serializes a value, and checks that it can be deserialized again. */
+  /**
+   * Serializes a value, and checks that it can be deserialized again. The check is skipped if the
+   * serializer is one of this library's {@code ManifestSerializer}s.
+   */
   public CompletableFuture<Payload> encode(Object value) {
     return bounded(shared.codec.encodeAsync(value));
   }

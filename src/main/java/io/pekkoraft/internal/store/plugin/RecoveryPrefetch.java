@@ -43,8 +43,8 @@ public final class RecoveryPrefetch {
 
   /**
    * The same prefetches as in {@link #byId}, by recovering actor and with the oldest first. The
-   * oldest are evicted when memory is short, which also removes the prefetch that an actor leaves
-   * behind if it stops during its recovery.
+   * oldest are evicted when the total size exceeds {@link #maxBytes}, which also removes the
+   * prefetch that an actor leaves behind if it stops during its recovery.
    */
   private final Map<ActorRef, Prefetch> byActor = new LinkedHashMap<>();
 
@@ -162,7 +162,8 @@ public final class RecoveryPrefetch {
   /**
    * Removes and returns the prefetched page as the first page of a replay. The result is empty
    * unless {@link #takeHighest} has used the page, and the replay covers exactly the range from the
-   * snapshot to the highest sequence number and allows all events of the page.
+   * snapshot to the highest sequence number. It is also empty if the page has more than {@code
+   * range.max()} events.
    */
   public synchronized Optional<EventPage> takePage(Replay range) {
     var prefetch = byId.get(range.persistenceId());

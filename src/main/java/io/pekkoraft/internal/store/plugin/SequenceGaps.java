@@ -7,10 +7,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes the gaps in sequence numbers that Pekko allows from gaps that mean that the store
- * has lost events. Each write tells the store which highest sequence number it <em>expects</em>
- * there, and fails if the store has a different number. The journal uses this class to compute the
- * expected number.
+ * Distinguishes the gaps in sequence numbers that Pekko allows from gaps that mean that the event
+ * store (this library's storage for Pekko Persistence) has lost events. Each write states the
+ * highest sequence number that it <em>expects</em> in the store, and fails if the store has a
+ * different number. The journal uses this class to compute the expected number.
  *
  * <p>An actor's sequence number may run ahead of its stored events in only two cases: after a
  * rejected write, and after a recovery from a snapshot that is ahead of the events. The journal of
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * is rejected, the write of event 6 must expect 4 as the highest stored number. Without a recorded
  * gap, the write expects 5, and fails if the store has only 4.
  *
- * <p>A journal is not notified when an actor stops, so only the most recently used ids are kept. If
- * a gap has been forgotten, one write fails and the actor has to recover. This class is
- * thread-safe.
+ * <p>A journal is not notified when an actor stops, so only the most recently used persistence ids
+ * are kept. If a gap has been forgotten, one write fails and the actor has to recover. This class
+ * is thread-safe.
  */
 public final class SequenceGaps {
   private static final int MAX_IDS = 1 << 16;

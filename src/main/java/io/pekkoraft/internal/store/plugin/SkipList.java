@@ -40,8 +40,8 @@ public record SkipList(String setting, Set<String> names) {
   /**
    * Returns the name by which the setting refers to an event or a revision: the persistence id,
    * {@code #}, and the sequence number or revision. The id includes its namespace, the prefix that
-   * separates the data of different tenants. If the plugin's configuration is copied for another
-   * tenant, none of that tenant's events or states are therefore skipped.
+   * separates the data of different tenants. A list that is copied into another tenant's
+   * configuration therefore matches none of that tenant's events or states.
    */
   public static String nameOf(String qualifiedId, long number) {
     return qualifiedId + "#" + number;

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The production {@link ReaderHost}. It runs the tasks of a node's query readers one at a time in
- * an actor. The actor uses the same dispatcher as the Raft peers, so tasks must not block.
+ * The production {@link ReaderHost}. It runs the tasks of a node's {@link NodeReaders} one at a
+ * time in an actor. The actor uses the same dispatcher as the Raft peers, so tasks must not block.
  */
 public final class ActorHost implements ReaderHost {
   private static final Logger LOG = LoggerFactory.getLogger(ActorHost.class);

@@ -102,9 +102,10 @@ final class FeedCursor {
   private boolean wasDropped;
 
   /**
-   * True if a page could still come from a deposed writer, and so contain events whose deletion was
-   * acknowledged before the query started. In that case, the next fetch first reads the group's
-   * last offset linearizably; see {@link #requireWritesUpTo}.
+   * True if the cursor must not read from a deposed writer, and has not yet ruled that out. A
+   * deposed writer could return events whose deletion was acknowledged before the query started.
+   * While this flag is true, a fetch first reads the group's last offset linearizably; see {@link
+   * #requireWritesUpTo}.
    */
   private boolean mayReadStale;
 
@@ -113,9 +114,9 @@ final class FeedCursor {
 
   /**
    * True once the cursor has received a page. The cursor must fetch its first page itself instead
-   * of receiving it with a watch, for two reasons. Only its own fetch takes {@link #mayReadStale}
-   * into account. And if the name of the feed is invalid, its own fetch fails only this reader,
-   * whereas the watch is shared by all readers of the group.
+   * of receiving it with a watch, for two reasons. Only a fetch takes {@link #mayReadStale} into
+   * account. And if the name of the feed is invalid, a fetch fails only this reader, whereas the
+   * watch is shared by all readers of the group.
    */
   private boolean hasReceivedPage;
 

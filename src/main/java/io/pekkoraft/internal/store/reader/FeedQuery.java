@@ -20,8 +20,8 @@ import java.util.List;
  * @param after the offset after which the reader starts (exclusive)
  * @param seen the offset to validate, or 0 for no validation. It is set if the consumer resumes
  *     from an offset that it has received earlier, and does not affect where the reader starts. The
- *     reader fails if the offset comes from another cluster or belongs to a write that this store
- *     has lost, for example in a restore from a backup. An offset that a migration imported from
+ *     reader fails if the store detects that it has no write with this offset, for example because
+ *     a restore from a backup has discarded the write. An offset that a migration imported from
  *     another journal is always accepted
  * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
  *     false if the reader completes after the entries that already exist

@@ -33,14 +33,15 @@ import org.jspecify.annotations.Nullable;
  * <p>A feed is an ordered sequence of entries, such as all events with one tag. Its entries are
  * spread over several event groups (the Raft groups that each store a share of the entities), and
  * the groups commit independently. The reader therefore keeps a {@link FeedCursor} for each feed in
- * each group, and delivers an entry only when no cursor can still produce an earlier entry. For
- * this it uses each group's <em>watermark</em>, an offset at or below which the group will commit
- * no further write. For example, if group A has an entry at offset 100 and the watermark of group B
- * is 90, the reader asks B to raise its watermark before it delivers the entry.
+ * each group, and merges the entries of these cursors. It delivers an entry only when no cursor can
+ * still produce an earlier entry. For this it uses each group's <em>watermark</em>, an offset at or
+ * below which the group will commit no further write. For example, if group A has an entry at
+ * offset 100 and the watermark of group B is 90, the reader asks B to raise its watermark before it
+ * delivers the entry.
  *
  * <p>A <em>live</em> query keeps waiting for new entries, whereas a <em>current</em> query
  * completes after the entries that existed when it started. While the consumer processes a chunk,
- * the reader fetches at most one more page for each cursor.
+ * the reader fetches at most one more page of entries for each cursor.
  *
  * <p>The public methods are thread-safe. The other methods run as tasks of the {@link ReaderHost}.
  */

@@ -44,7 +44,7 @@ final class GroupWatch {
   /**
    * The number of consecutive responses that must concern no reader before the next watch is
    * delayed by {@link #PAUSE}. The delay also postpones the next event, so a single unrelated
-   * write, such as a snapshot, must not cause it.
+   * write, such as an entity's snapshot, must not cause the delay.
    */
   private static final int UNRELATED_BEFORE_PAUSE = 4;
 
@@ -71,8 +71,8 @@ final class GroupWatch {
   private long unrelated;
 
   /**
-   * The offset of the group's last write that has been reported to this node. The topics of the
-   * writes up to this offset are known, so the next watch asks only about later writes.
+   * The offset of the group's last write that has been reported to this node. The cursors have been
+   * notified of the writes up to this offset, so the next watch asks only about later writes.
    */
   private long lastOffset;
 
@@ -155,8 +155,8 @@ final class GroupWatch {
    * afterward, instead of causing a request for each write. Such a pause is unrelated to {@link
    * #PAUSE}.
    *
-   * <p>The readers whose feeds have not changed are included. One watch serves all live readers, so
-   * pausing saves requests only if all of them pause.
+   * <p>A consumer is asked even if the feeds of its query have not changed. One watch serves all
+   * live readers, so pausing saves requests only if all of them pause.
    */
   private void offerPause() {
     List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * of a durable state, or a persistence id.
  *
  * <p>The readers share one {@link GroupWatch} for each event group (a Raft group that stores a
- * share of the entities). It keeps a long poll (a <em>watch</em>) for new writes pending, so that
- * an idle query causes no requests of its own. The readers also share one {@link ReadBudget}, which
- * bounds the memory for fetched entries.
+ * share of the entities). The {@code GroupWatch} waits for new writes with a long poll (a
+ * <em>watch</em>), so that an idle query causes no requests of its own. The readers also share one
+ * {@link ReadBudget}, which bounds the memory for fetched entries.
  *
  * <p>The readers run as tasks of one {@link ReaderHost}, one task at a time, so they need no locks.
  * The public methods are thread-safe.
@@ -95,7 +95,10 @@ public final class NodeReaders {
             .toList();
   }
 
-  /** Opens a reader that is listed in the node's status. The caller must close the reader. */
+  /**
+   * Opens a reader that is listed in the status that the node reports to operators. The caller must
+   * close the reader.
+   */
   public FeedReader open(FeedQuery query) {
     return open(query, /* isListed= */ true);
   }

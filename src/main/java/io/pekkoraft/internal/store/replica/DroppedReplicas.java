@@ -58,10 +58,10 @@ public final class DroppedReplicas {
   }
 
   /**
-   * Makes new marker files use the baseline time of the {@link ClusterClock} when it is available,
-   * instead of this node's wall clock. The baseline time is confirmed by a majority of the nodes,
-   * and does not follow jumps of their clocks. If this node's wall clock were far behind, a new
-   * marker file would appear old, and its erasure would be overdue immediately.
+   * Makes new marker files use the baseline time of the {@link ClusterClock} instead of this node's
+   * wall clock. The baseline time is checked against the clocks of the other nodes, and normally
+   * follows a jump of the clocks only after a delay. If a new marker file used a wall clock that is
+   * far behind, the file would appear old, and its erasure would be overdue immediately.
    */
   public void useTimeOf(ClusterClock clock) {
     baselineMicros = clock::baselineMicros;

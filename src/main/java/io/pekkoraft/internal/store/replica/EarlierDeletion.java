@@ -4,15 +4,15 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
- * Encodes a special key that tells the replicas that a batch removes data which was deleted some
- * time ago.
+ * Encodes a special key that tells the replicas that a batch of database changes removes data which
+ * was deleted some time ago.
  *
- * <p>The bytes of deleted data must be erased from the files within a deadline that counts from the
- * deletion. Deleted events may be retained until a projection has processed them, however, so that
- * their keys are removed only by a later batch. To pass on the age of the original deletion, that
- * batch also contains a delete of the special key. This delete changes no data, because the special
- * key is never stored. {@link ErasureMark} reads the age from the key, and backdates the pending
- * erasure by this age. The format of the key is:
+ * <p>The bytes of deleted data must be erased from the node's files within a deadline that counts
+ * from the deletion. Deleted events may be retained until a projection has processed them, however,
+ * so that their keys are removed only by a later batch. To pass on the age of the original
+ * deletion, that batch also contains a delete of the special key. This delete changes no data,
+ * because the special key is never stored. {@link ErasureMark} reads the age from the key, and
+ * backdates the pending erasure by this age. The format of the key is:
  *
  * <pre>
  *   the letter 'a', Pekko's slice of the persistence id (2 bytes), age in milliseconds (8 bytes)

@@ -44,8 +44,8 @@ final class ErasureMark {
   }
 
   /**
-   * Records that a batch deletes a key. The first deletion sets the mark, and later deletions
-   * normally leave it unchanged.
+   * Records that a batch of database changes deletes a key. The first deletion sets the mark, and
+   * later deletions normally leave it unchanged.
    *
    * <p>A <em>backdated</em> deletion can move the mark to an earlier time. The keys of deleted
    * events may be kept until a projection has processed the events, but the deadline counts from

@@ -40,8 +40,8 @@ final class HeldCheckpoints {
   private final Set<Long> inWork = new TreeSet<>();
 
   /**
-   * Maps the id of each checkpoint to the replica's last batch at the time the checkpoint was
-   * started. The replica retains the later batches for as long as the entry exists.
+   * Maps the id of a checkpoint to the replica's last batch at the time the checkpoint was started.
+   * The replica retains the later batches for as long as the id is in this map.
    */
   private final Map<Long, Long> retainedAfter = new TreeMap<>();
 

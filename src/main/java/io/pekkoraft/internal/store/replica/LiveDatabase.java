@@ -126,11 +126,12 @@ final class LiveDatabase {
   }
 
   /**
-   * Runs a task whose failure cannot lose any write. An exception is thrown to the caller, unless
-   * the database has been retired. Unlike a failed read through a {@link #handle}, the exception
-   * stops the peer only if it reports corrupt data.
+   * Runs a task whose failure cannot lose any write. A storage failure is thrown to the caller,
+   * unless the database has been retired. Unlike a failed read through a {@link #handle}, the
+   * failure stops the peer only if the data is corrupt.
    *
-   * @return the result of the task, or empty if the task failed and the database has been retired
+   * @return the result of the task, or empty after a storage failure if the database has been
+   *     retired
    */
   <T> Optional<T> inspect(Function<StorageEngine, T> task) {
     try {

@@ -257,8 +257,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns a summary of the deleted data that may still be in this node's files, or empty if the
-   * data of all deletions that the peers have applied has been erased. This method blocks.
+   * Returns a summary of the deleted data that may still be in this node's files, or empty if there
+   * is nothing to erase. The summary covers the deletions that the peers have applied, and the data
+   * outside the replicas' current databases (see {@link DroppedReplicas}). This method blocks.
    */
   public Optional<PendingErasure> pendingErasure() {
     var ofReplicas = replicas().stream().flatMap(replica -> replica.pendingErasure().stream());
@@ -327,14 +328,15 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replicas.values().stream().mapToLong(Replica::retainedBytes).sum();
   }
 
-  /** Returns true if the disk has less free space than the reserve ({@code min-free-space}). */
+  /** Returns true if the disk is nearly full, which means that {@link #spareBytes} is negative. */
   public boolean isDiskFull() {
     return spareBytes() < 0;
   }
 
   /**
    * Returns the free disk space in bytes, minus the reserve ({@code min-free-space}). The result is
-   * negative if the disk is nearly full.
+   * negative if the disk is nearly full, and then stays negative until the free space exceeds the
+   * reserve by a small margin.
    */
   public long spareBytes() {
     return shared.environment().spareBytes().getAsLong();

@@ -120,7 +120,7 @@ public final class Quarantine {
   /**
    * Records that the data of a database differs from the majority of the replicas, so that the
    * database is kept until it is released. Call this method before the database is marked as
-   * damaged.
+   * damaged with the file {@link StorageEngine#DAMAGE_MARK}.
    */
   void markOutvoted(Path database) {
     files.writeChecked(database.resolve(OUTVOTED), new byte[0]);

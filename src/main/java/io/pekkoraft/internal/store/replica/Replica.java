@@ -45,8 +45,9 @@ import java.util.function.Supplier;
  * the receiver of a checkpoint still needs that batch.
  *
  * <p><b>Failures.</b> A failed write is treated like a crash: the peer stops, and the next use
- * reopens the database. If the database is damaged, it is then moved to the {@link Quarantine}. The
- * other replicas of the node are not affected.
+ * reopens the database. If the database is damaged and the group has replicas on other nodes, the
+ * database is then moved to the {@link Quarantine}. The other replicas of this node are not
+ * affected.
  *
  * <p><b>Locking.</b> The lock is held during I/O, so the peer's actor never acquires it. Reads,
  * flushes, compactions and the file operations for checkpoints run without the lock.

@@ -364,8 +364,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   /**
    * Returns the reason why writes that add data must be rejected, or empty if these writes are
-   * allowed. They are rejected while every possible quorum includes a voter whose disk is nearly
-   * full. See {@link ReplicaStore#writeRefusal}.
+   * allowed. They are rejected while the group cannot currently form a quorum without a voter whose
+   * disk is nearly full. See {@link ReplicaStore#writeRefusal}.
    */
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)

@@ -42,8 +42,7 @@ final class ReplicaDirectory {
   /**
    * Creates the object for a replica's directory, without accessing the disk.
    *
-   * @param store the {@code state} directory within the data directory, which holds all data of the
-   *     node
+   * @param store the {@code state} directory, which holds the directories of the node's replicas
    */
   ReplicaDirectory(StoreFiles files, Path store, String group, PeerId peer, SystemClock clock) {
     if (group.contains(".")) {

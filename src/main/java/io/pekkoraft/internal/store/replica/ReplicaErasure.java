@@ -45,9 +45,9 @@ public final class ReplicaErasure {
   }
 
   /**
-   * Returns a condition that becomes true when all read handles that are open now have been closed.
-   * The erasure must wait for this condition, because a rewrite keeps all data that an open handle
-   * can see.
+   * Returns a condition that becomes true when all read handles (point-in-time views of the
+   * database) that are open now have been closed. The erasure must wait for this condition, because
+   * a rewrite keeps all data that an open handle can see.
    */
   public BooleanSupplier whenHandlesEnd() {
     return liveDatabase.inspect(StorageEngine::whenHandlesEnd).orElse(() -> true);

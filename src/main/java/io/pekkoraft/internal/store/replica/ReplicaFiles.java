@@ -12,9 +12,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Measures and verifies the files of a replica's current database while writes continue. For
- * example, the scrub (the background check for corrupt data) uses this class to verify the
- * checksums of the database's table files (RocksDB's SST files).
+ * Measures and verifies the files of the database that a {@link Replica} currently uses, while
+ * writes continue. For example, the scrub (the background check for corrupt data) uses this class
+ * to verify the checksums of the database's table files (RocksDB's SST files).
  *
  * <p>This class is thread-safe. The methods block, and throw a {@link StoreException} if the disk
  * fails.

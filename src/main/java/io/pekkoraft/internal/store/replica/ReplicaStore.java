@@ -14,9 +14,9 @@ import java.util.function.Function;
  */
 public interface ReplicaStore {
   /**
-   * Runs {@code reader} on one of the workload's threads, where it may block. The read handle that
-   * is passed to {@code reader} includes only committed batches, and is valid until {@code reader}
-   * returns.
+   * Runs {@code reader} on one of the threads for the given {@link Workload}, where it may block.
+   * The {@link ReadHandle} that is passed to {@code reader} includes only committed batches, and is
+   * valid until {@code reader} returns.
    *
    * @param minBatch the number of a batch that the handle must include, or 0 if any state is
    *     acceptable

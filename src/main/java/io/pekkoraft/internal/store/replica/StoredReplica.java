@@ -15,12 +15,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The metadata record of a replica. A group's data changes in numbered batches of puts and deletes,
- * and this record identifies the group and the last batch that the replica has stored. The record
- * is stored in the replica's database and is written atomically with the data, so it is also part
- * of every {@link Checkpoint}.
+ * The metadata record of a replica, which is one node's copy of the data of a Raft group in the
+ * event store. A group's data changes in numbered batches of puts and deletes, and this record
+ * identifies the group and the last batch that the replica has stored. The record is stored in the
+ * replica's database and is written atomically with the data, so it is also part of every {@link
+ * Checkpoint}.
  *
- * @param fence the group's {@link Fence} (its Raft state) after the last stored batch
+ * @param fence the group's {@link Fence} (the state of its state machine) after the last stored
+ *     batch
  * @param isCopy true if the data was copied from another replica, and the scrub (the background
  *     check for corrupt data) has not confirmed it yet
  * @param erasureMark the time of the oldest deletion whose data may still be in the files, or empty
@@ -69,8 +71,7 @@ public record StoredReplica(
    * contain several databases. This method checks all files of the live database, which is the one
    * that the replica uses.
    *
-   * @param store the {@code state} directory within the data directory, which holds all data of the
-   *     node
+   * @param store the {@code state} directory, which holds the directories of the node's replicas
    * @return the records of the replicas that have stored at least one batch, keyed by {@code
    *     group/peer}
    */

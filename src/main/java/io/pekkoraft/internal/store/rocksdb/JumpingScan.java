@@ -21,8 +21,9 @@ final class JumpingScan {
   static final int MAX_SKIPPED = 256;
 
   /**
-   * Runs one RocksDB iterator over a span of the scan's snapshot. {@code run} returns false if the
-   * iterator aborted after {@code maxSkipped} consecutive tombstones.
+   * Runs one RocksDB iterator over a span (a key range) of the RocksDB snapshot that the scan
+   * reads. {@code run} returns false if the iterator aborted after {@code maxSkipped} consecutive
+   * tombstones.
    */
   interface Pass {
     boolean run(Span span, int maxSkipped, BiPredicate<byte[], byte[]> visitor);

@@ -8,9 +8,9 @@ import java.util.zip.CRC32C;
  * Verifies the records in a RocksDB MANIFEST, the file that lists the table files of a database.
  *
  * <p>RocksDB reads the MANIFEST only when it opens the database. If the length field of a record is
- * corrupt, RocksDB mistakes the record for an interrupted write, opens an older state, and deletes
- * the newer table files. {@link RocksFiles} uses this class to detect such corruption before
- * RocksDB opens the database, and while the database is open.
+ * corrupt, RocksDB can mistake the record for an interrupted write. It then opens an older state,
+ * and deletes the newer table files. {@link RocksFiles} uses this class to detect such corruption
+ * before RocksDB opens the database, and while the database is open.
  *
  * <p>A record has the following format, with field sizes in bytes:
  *
@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  * record := checksum:4 length:2 type:1 content
  * </pre>
  *
- * <p>The checksum is the CRC32C of the type and the content, which RocksDB masks by rotating it and
+ * The checksum is the CRC32C of the type and the content, which RocksDB masks by rotating it and
  * adding a constant. Numbers are little-endian. The file is divided into blocks of 32 KiB, and no
  * record crosses the end of a block.
  */

@@ -109,8 +109,8 @@ public final class NativeLibrary {
       if (adviceOnSystem(e.getCause()).isPresent()) {
         throw e;
       }
-      // Ignore the failure, because only the temporary directory is unusable. The store loads and
-      // checks the library later, using its own directory.
+      // Ignore the failure, because only the temporary directory is unusable. LocalFiles later
+      // loads the library with loadThrough, which uses another directory, and checks the version.
     }
   }
 

@@ -31,7 +31,8 @@ public final class RocksDbDependency {
   private RocksDbDependency() {}
 
   /**
-   * Checks that RocksDB is present and usable, without accessing the node's stored data.
+   * Checks that RocksDB is present and usable, without accessing the node's stored data. If the
+   * native library cannot be loaded from the temporary directory, the version is not checked here.
    *
    * @throws IllegalStateException if RocksDB is missing or has an unsupported version
    * @throws StorageEngine.Failure if RocksDB's native library cannot run on this platform

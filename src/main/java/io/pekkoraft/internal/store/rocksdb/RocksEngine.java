@@ -381,9 +381,9 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * A table file that is being built for ingestion. Its operations acquire the engine's read lock
-   * before this object's monitor, so that the engine can close the table without a deadlock while
-   * it holds the write lock.
+   * A table file that is being built for ingestion. An operation that needs the engine's read lock
+   * acquires it before this object's monitor, so that the engine can close the table without a
+   * deadlock while it holds the write lock.
    */
   private final class RocksTable implements Table {
     private final TableFile file = new TableFile(directory, lastTable.incrementAndGet(), options);

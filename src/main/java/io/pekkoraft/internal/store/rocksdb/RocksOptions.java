@@ -125,13 +125,13 @@ final class RocksOptions implements AutoCloseable {
             .setWriteBufferSize(share.bufferBytes())
             // Use small arena blocks, because even an idle database allocates one block, which
             // counts toward the memory limit that all databases of the node share. The default
-            // block size is 1 MiB.
+            // block size is up to 1 MiB.
             .setArenaBlockSize(64 * 1024)
             .setMaxWriteBufferNumber(3)
             // Disable concurrent inserts, because RocksDB does not use the insert hints for them.
             .setAllowConcurrentMemtableWrite(false)
-            // Give the write buffers a Bloom filter, so that lookups of older keys do not have to
-            // search the buffers.
+            // Give each write buffer a Bloom filter, so that a lookup can usually skip a buffer
+            // that does not contain the key.
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))

@@ -47,7 +47,7 @@ public interface StorageEngine extends AutoCloseable {
   enum KeySpace {
     /**
      * Contains a single key, whose value records which Raft group the data belongs to and which
-     * batch of writes was stored last.
+     * batch was stored last. A group's data changes in numbered batches of writes.
      */
     RECORD,
 
@@ -92,7 +92,10 @@ public interface StorageEngine extends AutoCloseable {
    */
   List<StoredFile> checkpoint(Path target);
 
-  /** Returns the approximate size of a key space on disk, in bytes, without reading its data. */
+  /**
+   * Returns the approximate size of a key space in bytes, without reading its data. The estimate
+   * includes the writes that have not been flushed.
+   */
   long estimateSize(KeySpace space);
 
   /**

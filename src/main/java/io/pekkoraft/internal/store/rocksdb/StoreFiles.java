@@ -10,8 +10,8 @@ import java.util.OptionalLong;
 /**
  * The interface through which the event store accesses its disk, both to open databases and to
  * handle their files. {@link LocalFiles} implements it with the real file system. The simulator
- * used in tests has a second implementation, which discards all unsynced changes in a simulated
- * power failure.
+ * used in tests has a second implementation, which loses a random part of the unsynced changes in a
+ * simulated power failure.
  *
  * <p>A change to the content of a file is durable after a {@link #sync} of the file. The creation,
  * renaming or deletion of a file is durable after a sync of its directory.

@@ -126,8 +126,8 @@ final class BacklogScanner {
   }
 
   /**
-   * Returns the timestamp of the feed's first entry up to the offset {@code to}. The result is
-   * empty only if there is certainly no such entry.
+   * Returns the timestamp of the feed's first entry after the position of {@code scan} and up to
+   * the offset {@code to}. The result is empty only if there is certainly no such entry.
    *
    * <p>The result is 0, which means "unknown time", if the search reaches one of its limits, or if
    * the event or durable state to which the index refers is missing. The projection then still

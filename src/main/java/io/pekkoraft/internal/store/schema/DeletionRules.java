@@ -30,23 +30,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rules for deleting events of one persistence id, or its whole entity (its events, snapshots
- * and durable state). An instance decides a single request.
+ * and durable state). Each object of this class <em>decides</em> a single request: it determines
+ * the keys to write and delete, and the result.
  *
  * <p>An entity may have more keys than one batch (one Raft command) can delete, so a deletion has
  * two phases. The first phase updates the id's <em>head record</em> ({@link EntityHead}), whose
  * sequence numbers and revision determine which data readers see. This hides the data immediately,
  * and the same batch deletes as many keys as fit. If keys remain, the batch also writes a <em>sweep
- * mark</em> ({@link Keys#sweepMark}). The group's writer, which is the actor that proposes the
+ * mark</em> ({@link Keys#sweepMark}). The Raft group's writer, which is the actor that proposes the
  * batches, then deletes the remaining keys batch by batch, between other requests for the id. This
  * second phase is the <em>sweep</em>. The stored mark lets the next writer continue the sweep after
  * a leader change.
  *
- * <p>A sweep stops at the first event that a projection still has to process, unless the deletion
- * has reached a maximum age (see {@link DeletionHolds}). The remaining events are retained, and are
- * recorded in {@link HeldEvents} instead of a sweep mark. The writer returns to them later. For
- * example, suppose that events 1 to 10 are deleted while a projection has processed only events 1
- * to 6. The entity immediately stops seeing all ten events, but the keys of events 7 to 10 are
- * retained for the projection.
+ * <p>A sweep stops at the first event that a projection may still have to process, unless the
+ * deletion has reached a maximum age (see {@link DeletionHolds}). The remaining events are
+ * retained, and are recorded in {@link HeldEvents} instead of a sweep mark. The writer returns to
+ * them later. For example, suppose that events 1 to 10 are deleted while a projection has processed
+ * only events 1 to 6. The entity immediately stops seeing all ten events, but the keys of events 7
+ * to 10 are retained for the projection.
  *
  * <p>A sweep records the swept events in {@link DeletionMarks}, so that a projection can detect
  * that it has missed them. A <em>removal</em> ({@link EntityRemoval}) is a deletion of the whole
@@ -225,9 +226,10 @@ final class DeletionRules {
   }
 
   /**
-   * Decides the deletion of a whole entity, and returns the new highest sequence number. If the
-   * entity exists, the deletion consumes a sequence number, called the entity's tombstone, so an
-   * actor that still has the old state in memory fails when it writes its next event.
+   * Decides the deletion of a whole entity, and returns the new highest sequence number. Unless
+   * there is nothing to delete, the deletion consumes a sequence number, called the entity's
+   * tombstone. An actor that still has the old state in memory therefore fails when it writes its
+   * next event.
    */
   RequestDecision<Long> ofEntity(DeleteEntity request) {
     if (request.expectedVersion().isEmpty()) {
@@ -468,8 +470,9 @@ final class DeletionRules {
     writeHeldEvents(change);
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);
-      // Delete the mark only if it exists. Queries scan the range of the sweep marks for each page
-      // of events (see FeedScan), and would have to skip the needless RocksDB tombstone each time.
+      // Delete the mark only if it exists. Some queries scan the range of the sweep marks for each
+      // page of events (see FeedScan), and would have to skip the needless RocksDB tombstone each
+      // time.
     } else if (isMarked) {
       change.delete(keys.sweepMark());
     }

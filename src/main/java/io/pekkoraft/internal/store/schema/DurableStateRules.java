@@ -107,8 +107,9 @@ final class DurableStateRules {
   }
 
   /**
-   * Works like {@link #read}, but does not check the result against the head record's revision.
-   * Deletions use this method, because they must succeed even if the state is missing.
+   * Works like {@link #read}, but does not check the result against the head record's revision. The
+   * deletion of a whole entity uses this method, because that deletion must succeed even if the
+   * state is missing.
    */
   static Optional<Stored> find(String persistenceId, EntityHead head, ReadHandle handle) {
     return head.revision() == 0

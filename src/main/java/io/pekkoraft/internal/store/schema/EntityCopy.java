@@ -87,8 +87,8 @@ public final class EntityCopy {
   }
 
   /**
-   * Returns the offset of the last write that replaced the payload of one of the entity's events,
-   * or 0 if there was no such write.
+   * Returns the offset (the position in the order of all writes) of the last write that replaced
+   * the payload of one of the entity's events, or 0 if there was no such write.
    */
   public long replacedAt() {
     return ReplacementRules.lastOffset(keys, data);

@@ -156,7 +156,8 @@ public record EntityHead(
    * repeated deletion does not consume another number.
    *
    * @param newestSnapshot the sequence number of the newest snapshot, which the tombstone must also
-   *     exceed. It is above {@link #highest} if the application uses only the snapshot store
+   *     exceed. A snapshot's number can be above {@link #highest}, for example if the application
+   *     uses only the snapshot store
    */
   EntityHead erased(long newestSnapshot) {
     var tombstone = Math.max(highest, newestSnapshot) + 1;

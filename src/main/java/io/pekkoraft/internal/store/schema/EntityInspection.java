@@ -17,19 +17,19 @@ import java.util.TreeMap;
  * such as replacing an event. Unlike normal reads, the inspection tolerates missing events and a
  * missing durable state, so that a damaged entity can still be deleted.
  *
- * <p>The inspection reads the requested events from the newest to the oldest. The field {@code
- * expected} is the sequence number that should come next, and {@code lastGap} is the highest
- * expected number that was missing.
+ * <p>The inspection reads the requested range of events from the newest to the oldest. The field
+ * {@code expected} is the sequence number that should come next, and {@code lastGap} is the highest
+ * expected number in place of which an older event was found.
  *
- * <p>The field {@code lastOffsets} holds the entity's highest offset (position in the order of all
- * writes) for each {@link FeedTopic}, keyed by the topic's hash. A topic is what a query selects,
- * such as a tag.
+ * <p>The field {@code lastOffsets} holds, for each {@link FeedTopic}, the highest offset (position
+ * in the order of all writes) among the inspected events and the durable state. It is keyed by the
+ * topic's hash. A topic is what a query selects, such as a tag.
  */
 final class EntityInspection {
   /**
-   * The maximum number of bytes of events that one inspection reads. This limits how long an entity
-   * with a long history occupies a reader thread. If the scan stops at this limit, {@code unreadTo}
-   * is the offset of the newest event that {@code lastOffsets} does not cover.
+   * The maximum number of bytes of events that one inspection reads. This limits how long the
+   * inspection of a long history occupies a thread. If the scan stops at this limit, {@code
+   * unreadTo} is the offset of the newest event that {@code lastOffsets} does not cover.
    */
   private static final int MAX_EVENT_BYTES = 16 << 20;
 
@@ -104,8 +104,8 @@ final class EntityInspection {
 
   /**
    * Returns the sequence number of the first event that is not deleted, or the highest number plus
-   * one if there is no such event. This number cannot be computed from {@code head.deletedTo()},
-   * because a migrated history may start at any sequence number.
+   * one if there is no such event. The result cannot be computed from {@code head.deletedTo()},
+   * because a history that was migrated from another journal may start at any sequence number.
    */
   private long firstEvent() {
     var found = new ArrayList<Long>();

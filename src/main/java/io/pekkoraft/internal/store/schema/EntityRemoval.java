@@ -10,17 +10,17 @@ import java.util.Optional;
 /**
  * The record of a <em>removal</em>, which is a deletion of a whole entity after which new
  * projections ignore the entity. The commands {@code delete-entity} and {@code erase}, for example,
- * delete an entity in this way. Deleted events are at first only hidden, and a background
- * <em>sweep</em> drops them from the database later. The record is stored until all the entity's
- * events have been swept.
+ * delete an entity in this way. A <em>sweep</em> drops deleted events from the database, either at
+ * once or later in the background. The record is stored until all the entity's events have been
+ * swept.
  *
  * <p>If a projection has yet to process deleted events, their sweep is postponed for a limited
  * time. However, a projection that starts from scratch after a removal must not receive any of the
  * entity's events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5
  * are still retained for a slow projection. A new projection would then compute its result from the
  * last two events alone. {@link FeedScan} therefore hides the events from a projection that started
- * from scratch after the removal. For this comparison, such a projection records the offset of the
- * store's latest write when it first starts.
+ * from scratch after the removal. To tell which came first, it compares {@link #at} with the offset
+ * of the store's latest write at the time when the projection first started.
  *
  * <p>A projection that started before the removal still needs the events. If they are swept before
  * it has processed them, it learns of the loss through {@link RemovalMarks}.

@@ -36,8 +36,8 @@ import java.util.function.Supplier;
  *
  * @param id the persistence id of the entity
  * @param head the stored head record of the entity, which holds its sequence numbers
- * @param holds reads which deleted events must be retained because projections have not processed
- *     them yet
+ * @param holds a function that returns the {@link DeletionHolds}, which decide which deleted events
+ *     must be retained because projections have not processed them yet
  */
 record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<DeletionHolds> holds)
     implements RequestHandler.OfEntity<RequestDecision<?>> {

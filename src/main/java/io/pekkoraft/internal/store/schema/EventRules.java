@@ -147,8 +147,8 @@ final class EventRules {
 
   /**
    * Prepares an append that may be too large for one batch (one Raft command). Returns a function
-   * that adds the events to a change. The group's writer (the actor on the leader's node that
-   * proposes the group's writes) calls that function later.
+   * that adds the events to a {@link MutationBuilder}. The writer (the actor that proposes the
+   * writes of the id's Raft group) calls that function later.
    *
    * <p>The size of the events is measured and checked now, on the calling thread. The writer can
    * therefore defer encoding each event until it proposes the batch that contains the event.

@@ -8,11 +8,11 @@ import java.util.stream.LongStream;
  * event is missing. Without this check, an entity would silently recover a wrong state from a
  * replica that has lost an event.
  *
- * <p>A gap in the sequence numbers does not prove a loss, because rejected writes and imports leave
- * numbers unused. Each stored event therefore records the sequence number of its predecessor, and
- * the {@link EntityHead} records the last event and which events are deleted. For example, if event
- * 7 names event 5 as its predecessor, then number 6 was never used, but event 5 must exist unless
- * it is deleted.
+ * <p>A gap in the sequence numbers does not prove a loss, because rejected writes and imports from
+ * another journal can leave numbers unused. Each stored event therefore records the sequence number
+ * of its predecessor, and the {@link EntityHead} records the last event and which events are
+ * deleted. For example, if event 7 names event 5 as its predecessor, then number 6 was never used,
+ * but event 5 must exist unless it is deleted.
  */
 final class EventScan {
   /**

@@ -31,9 +31,9 @@ import java.util.TreeMap;
  * entries, and then loads the records that they refer to.
  *
  * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
- * after that offset. Every limit in this class therefore shortens the page by lowering {@code
- * readTo}, and never just drops an entry. For example, if the entry at offset 90 does not fit,
- * {@code readTo} becomes 89.
+ * after that offset. A limit on the size or cost of a page therefore shortens the page by lowering
+ * {@code readTo}, and never just drops an entry. For example, if the entry at offset 90 does not
+ * fit, {@code readTo} becomes 89.
  *
  * <p>The index may also list <em>hidden</em> events, which this reader must not see (see {@link
  * #isHidden}). For example, the keys of a deleted event remain until a <em>sweep</em> drops them,
@@ -267,9 +267,9 @@ final class FeedScan {
    *   <li>The event is deleted, and the reader is not a projection. A projection still receives
    *       deleted events until they are swept, so that it does not miss them if it lags behind.
    *   <li>The event's whole entity was deleted by a <em>removal</em>, such as the command {@code
-   *       delete-entity}, before the reading projection started. Some of the entity's events may
-   *       already have been swept, and the projection must not build its state from the remaining
-   *       events alone (see {@link EntityRemoval}).
+   *       delete-entity}, and the reader is a projection that started later, without any earlier
+   *       results. Some of the entity's events may already have been swept, and the projection must
+   *       not build its state from the remaining events alone (see {@link EntityRemoval}).
    * </ul>
    */
   private boolean isHidden(Reference reference) {

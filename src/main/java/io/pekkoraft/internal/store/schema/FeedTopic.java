@@ -50,7 +50,7 @@ public record FeedTopic(Kind kind, String name) {
   public static void forEachOf(IdRequest<?> write, Consumer<FeedTopic> visitor) {
     var id = write.persistenceId();
     if (ProjectionIds.nameOf(id).isPresent()) {
-      return; // This id stands for a projection, whose rows and offsets do not appear in any feed.
+      return; // This id stands for a projection, whose data does not appear in any feed.
     }
     var type = FeedIndex.typeOf(id);
     if (write instanceof Undelete undelete && !undelete.history().events().isEmpty()) {

@@ -28,8 +28,8 @@ import java.util.function.ObjLongConsumer;
  *
  * <p>A large write is stored with several Raft commands, and this class omits it until the last
  * command has been applied. This class also omits deleted data, which keeps its keys until a
- * background <em>sweep</em> drops them. It throws a {@link MissingData} error if data that should
- * exist is missing.
+ * background <em>sweep</em> drops them. This class throws a {@link MissingData} error if data that
+ * should exist is missing.
  *
  * <p>A store that imports the export must let queries and projections resume from their offsets
  * (their positions in the order of all writes). This class therefore also provides the {@linkplain

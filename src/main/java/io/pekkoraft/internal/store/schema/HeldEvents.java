@@ -16,9 +16,9 @@ import java.util.stream.IntStream;
 
 /**
  * The deletions of one persistence id whose events are still in the event store's key-value
- * database, the oldest first. A deletion only hides the events. Their keys and values stay in the
- * database until a background <em>sweep</em> removes them. The sweep stops at the first event that
- * a projection has not processed yet. The remaining events are called <em>held</em> or
+ * database, the oldest first. A deletion hides the events immediately, but their keys and values
+ * may stay in the database until a background <em>sweep</em> removes them. The sweep stops at the
+ * first event that a projection may still need. The remaining events are called <em>held</em> or
  * <em>retained</em>. They are not retained forever: once a deletion has reached a certain age, it
  * <em>expires</em>, and its events are swept in any case (see {@link DeletionHolds}).
  *

@@ -26,9 +26,10 @@ import org.apache.pekko.Done;
  * records as it writes. The imported offsets have no such marks.
  *
  * <p>An import from another event store therefore writes an <em>import record</em> for each slice,
- * which holds the last imported offset. The import also copies the offset gaps that the other store
- * had. Up to the last imported offset, a query may resume from any offset outside the copied gaps,
- * and a query by time uses the timestamp of each event or durable state.
+ * which holds the last imported offset. The import also copies the other store's offset gaps, and
+ * the single offsets from which that store had refused to resume a query. Up to the last imported
+ * offset, a query may resume from any other offset, and a query by time uses the timestamp of each
+ * event or durable state.
  */
 final class HistoryImport {
   private HistoryImport() {}

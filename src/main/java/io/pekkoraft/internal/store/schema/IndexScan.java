@@ -4,10 +4,11 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.function.BiPredicate;
 
 /**
- * Reads the index entries of one name, such as a tag, in offset order and in steps of bounded cost.
+ * Reads the entries that a {@link FeedIndex} has for one name, such as a tag, in offset order and
+ * in steps of bounded cost.
  *
  * <p>After a large deletion, an index may contain a long run of deleted keys, which RocksDB has to
- * skip one by one until they are compacted. To avoid blocking a reader thread, a step gives up
+ * skip one by one until they are compacted. To avoid blocking the calling thread, a step gives up
  * after {@link #MAX_SKIPPED} deleted keys in a row. RocksDB does not report the key at which it has
  * given up, so the next step retries with a shorter range of offsets. The caller limits the number
  * of steps, and can continue from {@link #position()} later.

@@ -39,7 +39,7 @@ import java.util.zip.CRC32C;
  * d slice id              the durable state
  * p slice blob piece      a piece of a large payload: see {@link Blob}
  * u slice id              staging mark: the id has an unfinished write: see {@link StagedKeys}
- * j slice name            the header of a projection
+ * j slice name            the header of a projection: see {@code ProjectionState.Header}
  * w slice name ...        the other keys of a projection: see {@code ProjectionKeys}
  * E|T|D|C|I name offset   an index entry for an event or a durable state
  * t                       the newest {@link TimeMark}, which maps offsets to times
@@ -99,8 +99,8 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p><b>The group as a whole.</b> When the number of groups changes, a new group may receive the
- * same key, such as {@code n}, from several old groups. Until these copies are merged, each is
- * stored under {@code m}, followed by the number of its old "group" and the original "key".
+ * same key, such as {@code n}, from several old groups. Each copy is stored under {@code m},
+ * followed by the number of its old "group" and the original "key". The copies are then merged.
  *
  * <pre>
  * n                       the last offset that the group has assigned

@@ -33,8 +33,8 @@ public final class KeysToDelete {
   /**
    * Adds a record and its dependent keys unless the batch is full, and returns true if the record
    * was accepted. The first record is always accepted, even beyond the size limit. This is safe
-   * because the size of a record's keys was checked against the limit of a Raft command when the
-   * record was written.
+   * because the limits that apply when a record is written ensure that its keys fit into one Raft
+   * command.
    */
   public boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
     keyBytes += Mutations.OVERHEAD + key.length;

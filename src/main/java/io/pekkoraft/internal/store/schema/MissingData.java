@@ -3,9 +3,9 @@ package io.pekkoraft.internal.store.schema;
 import io.pekkoraft.RaftException.CommandRefused;
 
 /**
- * Creates the exceptions that report missing data: data that was stored and never deleted, but that
- * the replica no longer contains. A read fails with such an exception instead of returning
- * incomplete data, and the message tells an operator what to do.
+ * Creates the exceptions that report missing data: data that was stored in the event store and
+ * never deleted, but that is no longer in the replica that is being read. A read fails with such an
+ * exception instead of returning incomplete data, and the message tells an operator what to do.
  */
 public final class MissingData {
   private MissingData() {}

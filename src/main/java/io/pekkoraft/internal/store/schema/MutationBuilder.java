@@ -138,8 +138,9 @@ public final class MutationBuilder {
   }
 
   /**
-   * Returns the head record that this change writes for the request's persistence id, or empty if
-   * the change does not write that record. The head record holds the id's sequence numbers.
+   * Returns the head record that this change writes for the request's persistence id. The head
+   * record holds the id's sequence numbers. The result is {@link EntityHead#NONE} if the change
+   * deletes that record, and empty if the change does not touch it.
    */
   public Optional<EntityHead> head() {
     return head;

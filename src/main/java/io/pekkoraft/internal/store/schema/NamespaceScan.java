@@ -11,11 +11,11 @@ import java.util.TreeSet;
 /**
  * Lists the namespaces that have persistence ids in a range of slices, except the default namespace
  * and {@link Namespace#MIGRATION_MARKS}. A namespace separates the ids of one tenant from those of
- * other tenants, and is stored as a prefix of each id.
+ * other tenants. Each namespace other than the default one is stored as a prefix of its ids.
  *
  * <p>The scan reads the keys of the {@link EntityHead} records, of which each id has one. Within a
- * slice, the keys of one namespace are adjacent. The scan therefore reads only the first id of each
- * namespace, and then seeks past the remaining ids of that namespace.
+ * slice, the keys with the same prefix are adjacent. The scan therefore reads only the first id
+ * with each prefix, and then seeks past the remaining ids with that prefix.
  */
 final class NamespaceScan {
   private NamespaceScan() {}

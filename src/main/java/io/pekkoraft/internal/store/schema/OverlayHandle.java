@@ -12,9 +12,9 @@ import java.util.function.BiPredicate;
  * A {@link ReadHandle} that shows the data of another handle as if some additional changes had been
  * applied. The changes are kept in memory and are never stored. Not thread-safe.
  *
- * <p>For example, a commit to a view (the read model that a projection fills) is applied in several
- * steps if it is too large for one Raft command. An export that finds such a commit half applied
- * uses this class to read the view as it will be after the last step.
+ * <p>For example, an update of a view (the read model that a projection fills) is applied in
+ * several steps if it is too large for one Raft command. An export that finds such an update half
+ * applied uses this class to read the view as it will be after the last step.
  */
 public final class OverlayHandle implements ReadHandle {
   private final ReadHandle stored;

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /**
  * Prepares a new event group for its first write after a {@link Regrouping}, which redistributes
  * the keys of a store over a different number of groups. An event group is a Raft group that stores
- * a share of the event store's entities.
+ * a share of the event store's entities. An offset is the position of a write in the order of all
+ * writes.
  *
  * <p>Some keys describe a whole group rather than a persistence id, such as the group's last
  * offset, its {@link OffsetGaps}, its {@link TimeMark}s and its {@link FencedNodes}. If a new group

@@ -91,9 +91,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
           }
         });
     // Copy the first write marker into each non-empty part. A write marker records the time of a
-    // write. The new group counts from that time the deadline by which it must erase deleted data
-    // from its files. If the changes contain several writes, the first marker is the oldest, so
-    // using it extends no deadline.
+    // write. The new group must erase deleted data from its files within a fixed period after that
+    // time. If the changes contain several writes, the first marker is the oldest, so using it
+    // delays no erasure.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(

@@ -21,14 +21,16 @@ import java.util.function.Predicate;
  * Writes and reads <em>removal marks</em>, which let a projection detect that events of a removed
  * entity were dropped before it processed them (a <em>gap</em>).
  *
- * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity in such a way that
- * projections that start later ignore the entity. In this class, a projection <em>starts</em> when
- * it first begins to read a tag or an entity type, so a restart does not count. A <em>sweep</em>
- * then drops the keys of the entity's events. There is one removal mark for each removal and each
- * {@link FeedTopic} (what a query selects, such as a tag). The mark identifies its topic by a hash.
- * It holds two offsets, which are positions in the order of all writes: the offset of the removal,
- * and the offset of the topic's last swept event. A projection has a gap if it started before the
- * removal and has not processed that event.
+ * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity, and a <em>sweep</em> then
+ * drops the keys of the entity's events. Projections that start from scratch after the removal
+ * ignore the entity. In this class, a projection <em>starts</em> when it first begins to read a tag
+ * or an entity type, so a restart does not count.
+ *
+ * <p>There is one removal mark for each removal and each {@link FeedTopic} (what a query selects,
+ * such as a tag). The mark identifies its topic by a hash. It holds two offsets, which are
+ * positions in the order of all writes: the offset of the removal, and the offset of the topic's
+ * last swept event. A projection has a gap if it started before the removal and has not processed
+ * that event.
  *
  * <p>Events that are deleted without a removal get a <em>deletion mark</em> instead ({@link
  * DeletionMarks}). For each slice and topic, all entities share one deletion mark, which holds the
@@ -65,8 +67,9 @@ final class RemovalMarks {
   }
 
   /**
-   * Adds the mutation that stores a removal mark. A later batch of the same sweep may overwrite the
-   * mark, which is correct because that batch sweeps events with higher offsets.
+   * Adds the mutation that stores a removal mark. A sweep may drop the events in several steps. A
+   * later step may overwrite the mark, which is correct because that step drops events with higher
+   * offsets.
    */
   static void put(DeletionMark mark, Mutations.Builder changes) {
     changes.put(

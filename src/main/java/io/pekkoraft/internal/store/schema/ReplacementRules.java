@@ -83,11 +83,11 @@ final class ReplacementRules {
   }
 
   /**
-   * Returns the offset (the position in the order of all writes) of the last write that replaced a
-   * payload of the id, or 0 if there was no such write. This offset is kept even after the entity
-   * has been deleted or its sequence numbers have been reset. When the entity is restored from a
-   * backup, the offset shows whether the backup predates the replacement, and would therefore bring
-   * back the old payload.
+   * Returns the offset (the position in the order of all writes) of the last write that replaced
+   * the payload of one of the entity's events, or 0 if there was no such write. This offset is kept
+   * even after the entity has been deleted or its sequence numbers have been reset. When the entity
+   * is restored from a backup, the offset shows whether the backup predates the replacement, and
+   * would therefore bring back the old payload.
    */
   static long lastOffset(Keys keys, ReadHandle handle) {
     return handle.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);

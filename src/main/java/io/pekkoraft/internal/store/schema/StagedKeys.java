@@ -14,14 +14,15 @@ import java.util.function.Supplier;
 
 /**
  * Lets a change be written atomically even if it is larger than one Raft command. A <em>change</em>
- * consists of the mutations of one request for one persistence id. It is written in one or more
- * <em>steps</em>, each of which fits into a Raft command (see {@link MutationBuilder}).
+ * consists of the mutations (puts and deletes of database keys) of one request for one persistence
+ * id. It is written in one or more <em>steps</em>, each of which fits into a Raft command (see
+ * {@link MutationBuilder}).
  *
  * <p>This class collects the <em>staged</em> keys, which no reader can see before the last step.
  * These are events above the highest sequence number in the id's head record ({@link EntityHead}),
- * the index entries of such events, and the pieces of large payloads ({@link Blob}s). For example,
- * a large append writes its events in several steps, and the last step makes them visible by
- * updating the head record.
+ * the index entries through which queries find such events, and the pieces of large payloads
+ * ({@link Blob}s). For example, a large append writes its events in several steps, and the last
+ * step makes them visible by updating the head record.
  *
  * <p>If a change needs several steps, the first step writes a <em>staging mark</em>, which records
  * that the id has an unfinished change, and the last step deletes the mark. If the Raft group's

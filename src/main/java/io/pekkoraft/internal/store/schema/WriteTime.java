@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /**
- * Derives the time of a batch of mutations from the timestamps of the events and durable states
- * that the batch writes. {@code LastCommittedWrite} uses this class to report how recent the data
- * in a peer's Raft log is.
+ * Derives the time of a batch of {@link Mutations} (key-value changes to the event store) from the
+ * timestamps of the events and durable states that the batch writes. {@code LastCommittedWrite}
+ * uses this class to report how recent the data in a peer's Raft log is.
  */
 public final class WriteTime {
   private WriteTime() {}

@@ -39,7 +39,7 @@ final class CheckSequence {
   interface Checks {
     /**
      * Starts the check with this name. Returns empty if there is nothing to check, for example
-     * because the replica is no longer on this node.
+     * because the check is for a replica that is no longer on this node.
      */
     Optional<ScrubCheck> begin(String name) throws IOException;
   }

@@ -41,7 +41,9 @@ final class KeyCheck implements ScrubCheck {
    * @param position called with the key at which a later check must resume, or with an empty key
    *     once the last span has been compared. The resume key never advances past a span that
    *     differed, because the later check would then miss the difference
-   * @param onEnd called at the end of the check with the worst result of all spans
+   * @param onEnd called at the end of the check with the worst result of the compared spans. The
+   *     check ends early if the result of a span is {@link ComparisonResult#OUTVOTED}, or is still
+   *     {@link ComparisonResult#UNKNOWN} after several attempts
    */
   KeyCheck(
       Bytes first,

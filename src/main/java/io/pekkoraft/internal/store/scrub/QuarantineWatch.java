@@ -47,9 +47,8 @@ final class QuarantineWatch implements BackgroundJob {
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   /**
-   * The polling interval while the quarantine is empty and no local replica has stopped because of
-   * a storage problem. It is longer than {@link #INTERVAL}, because each step lists the directories
-   * of all replicas.
+   * The polling interval while the quarantine is empty and no local replica has a damaged database.
+   * It is longer than {@link #INTERVAL}, because each step lists the directories of all replicas.
    */
   private static final Duration QUIET_INTERVAL = Duration.ofSeconds(2);
 
@@ -86,7 +85,10 @@ final class QuarantineWatch implements BackgroundJob {
   /** The names of the quarantined databases whose replicas have been re-created on this node. */
   private final Set<String> refilled = new TreeSet<>();
 
-  /** True if the last step found that the quarantine is empty and that no replica has stopped. */
+  /**
+   * True if the last step found that the quarantine is empty and that no local replica has a
+   * damaged database.
+   */
   private boolean isQuiet;
 
   private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();

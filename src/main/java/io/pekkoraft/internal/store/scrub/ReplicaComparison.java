@@ -116,8 +116,9 @@ final class ReplicaComparison {
   }
 
   /**
-   * Returns true if the replica is still a member of its group. The result is false for a replica
-   * that has been moved to another node and is about to be deleted from this node.
+   * Returns true if the replica is known to be a member of its group. The result is false while
+   * this node does not know the members, and for a replica that has been moved to another node and
+   * is about to be deleted from this node.
    */
   boolean isMember(Replica replica) {
     return peersOf(replica).contains(replica.peer());

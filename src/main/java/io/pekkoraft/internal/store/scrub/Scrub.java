@@ -31,8 +31,9 @@ public final class Scrub {
   static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
 
   /**
-   * The delay before the first pass starts, and before checks that could not be completed are
-   * repeated. If the configured interval is shorter, the interval is used instead.
+   * The delay between the creation of the scrub and the earliest start of a periodic pass, and the
+   * delay before checks that could not be completed are repeated. If the configured interval is
+   * shorter, the interval is used instead.
    */
   static final Duration SOON = Duration.ofMinutes(5);
 
@@ -88,8 +89,8 @@ public final class Scrub {
    * Runs an additional pass immediately, without a rate limit. If a check of a replica is already
    * partly done, it continues from its current position.
    *
-   * @return a stage that completes with true if every check was completed, and with false if a
-   *     check has to be repeated
+   * @return a stage that completes with false if a check could not be completed or ended with
+   *     unrepaired corruption, and with true otherwise
    */
   public CompletionStage<Boolean> runPass() {
     var result = job.call(ScrubJob::requestPass).thenCompose(pass -> pass);

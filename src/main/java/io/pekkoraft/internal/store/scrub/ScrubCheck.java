@@ -12,8 +12,8 @@ import java.util.function.IntConsumer;
 interface ScrubCheck {
   /**
    * Performs a bounded amount of work. Returns a value that says when the next step is due, or
-   * {@code Next.END} if the check has finished. If this method throws, the check is aborted and is
-   * repeated later.
+   * {@code Next.END} if the check has finished. If this method throws, the check is aborted. A
+   * periodic pass repeats an aborted check later.
    *
    * @param onRead called with the size of each read, in bytes
    */
@@ -21,8 +21,8 @@ interface ScrubCheck {
 
   /**
    * Returns true if the check has confirmed that its data is intact. Returns false if it has found
-   * corruption or could not reach a verdict. In both of these cases, the check is repeated later.
-   * The value is meaningful only after the last step.
+   * corruption or could not reach a verdict. In both of these cases, a periodic pass repeats the
+   * check later. The value is meaningful only after the last step.
    */
   boolean hasResult();
 }

@@ -73,7 +73,8 @@ final class ScrubPosition {
    * @param databaseNumber identifies the replica's database to which this progress applies, as in
    *     {@link TablePlace}
    * @param beganMillis the time at which the comparison started, in milliseconds since 1970
-   * @param nextKey the key at which the comparison continues. All smaller keys have been confirmed
+   * @param nextKey the key at which the comparison continues. The comparison has found no
+   *     difference in the data before this key
    */
   record KeyPlace(
       @JsonProperty("generation") long databaseNumber, long beganMillis, byte[] nextKey) {

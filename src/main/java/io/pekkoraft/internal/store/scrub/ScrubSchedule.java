@@ -73,8 +73,8 @@ final class ScrubSchedule {
    */
   long plan(long bytes) {
     passBytes = bytes;
-    // Aim to finish in half the interval. The other half is a reserve for restarts, repeated checks
-    // and new data.
+    // Aim to finish in half of deadlineMillis. The other half is a reserve for restarts, repeated
+    // checks and new data.
     return Math.max(settings.rate(), Math.min(2 * neededRate(), settings.maxRate()));
   }
 

@@ -64,8 +64,7 @@ public final class ScrubStatus implements Extension {
 
   /**
    * Returns descriptions of the damage that has not been repaired yet. Each description is written
-   * for an operator. It does not name this node, but may refer to it as "it", as in "Its WAL is
-   * damaged".
+   * for an operator, and does not name this node.
    */
   public List<String> damage() {
     return List.copyOf(damage.values());

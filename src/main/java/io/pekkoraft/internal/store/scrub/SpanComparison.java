@@ -29,9 +29,10 @@ import java.util.function.Predicate;
  *
  * <p>Writes continue during the comparison, so the replicas must agree on a batch of writes as of
  * which they compare their data. First, each replica <em>pins</em> a read handle, which is a
- * snapshot of its database that also records the batches stored afterward. Then a majority of the
- * replicas computes a digest of the span as of the newest pinned batch. The remaining replicas are
- * asked only if these digests do not confirm this node's replica in time.
+ * snapshot of its database that also records the batches stored afterward. The last batch in the
+ * snapshot is the replica's <em>pinned batch</em>. Then a majority of the replicas computes a
+ * digest of the span as of the newest pinned batch. The remaining replicas are asked only if these
+ * digests do not confirm this node's replica in time.
  *
  * <p>For example, three replicas pin the batches 70, 72 and 71. The first replica, which is on this
  * node, waits for batch 72 and asks only the second replica for its digest. If the two digests are

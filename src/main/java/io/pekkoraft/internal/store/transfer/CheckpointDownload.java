@@ -26,26 +26,28 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies the data of an event store replica from another node. A replica stores the numbered
- * batches of writes that its <em>peer</em> (its Raft actor) applies. It needs a copy if its own
- * data is older than the oldest log entry that its leader still has. The leader then offers a Raft
- * snapshot, which names a batch but does not contain the data. The peer can install the snapshot
- * only once the replica has all data up to that batch.
+ * batches of writes that its <em>peer</em> (its Raft actor) applies. The replica needs a copy if
+ * its own data is older than the oldest log entry that its leader still has. The leader then offers
+ * a Raft snapshot, which names a batch but does not contain the data. The peer can install the
+ * snapshot only once the replica has all data up to that batch.
  *
  * <p>Copying a large replica can take an hour, during which the group may write tens of GB and
  * change its leader. No two replicas have identical files, so the download stays with one
- * <em>source</em> peer, whether or not that peer is still the leader. It fetches the files of a
- * <em>checkpoint</em> (a consistent snapshot of the source's database files), switches the replica
- * to these files, and then pulls the batches that the source has retained since the checkpoint.
+ * <em>source</em> peer, whether or not that peer is still the leader. The download fetches the
+ * files of a <em>checkpoint</em> (a consistent snapshot of the source's database files), switches
+ * the replica to these files, and then pulls the batches that the source has retained since the
+ * checkpoint.
  *
  * <p>For example, the checkpoint includes batch 900. After the switch, the leader offers its
  * snapshot of batch 5,000. Once the download has pulled the batches up to 5,000, the peer installs
  * the snapshot and continues with the Raft log.
  *
- * <p>After any failure, the download opens its checkpoint again and continues from the data that is
- * already on disk, exactly as it does after a restart. {@link DownloadState} defines the states and
- * transitions, and {@link DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue}
- * calls this class. That queue lets the downloads of a node run one at a time, and the download
- * that is allowed to run <em>has the turn</em>.
+ * <p>After a failure or a restart, the download normally opens its checkpoint again and continues
+ * from the data that is already on disk. If the source keeps failing, the download opens a new
+ * checkpoint at the leader. {@link DownloadState} defines the states and transitions, and {@link
+ * DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue} calls this class. That queue
+ * lets the downloads of a node run one at a time, and the download that is allowed to run <em>has
+ * the turn</em>.
  */
 final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;

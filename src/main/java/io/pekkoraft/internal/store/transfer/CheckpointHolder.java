@@ -23,8 +23,8 @@ import java.util.zip.CRC32C;
  *
  * <p>A checkpoint is deleted when its lease expires, and each use of the checkpoint renews the
  * lease (see {@link CheckpointLeases}). If a checkpoint can no longer serve its reader, for example
- * because one of its files is corrupt, this class deletes the checkpoint, and the reader then opens
- * a new one.
+ * because one of its files is corrupt, this class deletes the checkpoint. To continue, the reader
+ * must then open a new one.
  *
  * <p>This class is thread-safe. Its methods block on disk I/O.
  */

@@ -21,11 +21,11 @@ import org.slf4j.LoggerFactory;
  * A checkpoint consists of the files of a replica's database at one point in time. It is read by a
  * backup or by a node that copies the replica.
  *
- * <p>While a checkpoint exists, it keeps files on disk that compactions have replaced, and the
- * replica keeps a copy of all writes that follow the checkpoint, so that the reader can catch up. A
- * reader may crash at any time without closing its checkpoint. Each checkpoint therefore has a
- * lease, which the reader's requests renew, and is deleted when the lease expires. A checkpoint
- * that has survived a restart of the node starts with a new lease.
+ * <p>While a checkpoint exists, it keeps files on disk that compactions have replaced. The replica
+ * also keeps a copy of the writes that follow the checkpoint, up to a size limit, so that the
+ * reader can catch up. A reader may crash at any time without closing its checkpoint. Each
+ * checkpoint therefore has a lease, which the reader's requests renew, and is deleted when the
+ * lease expires. A checkpoint that has survived a restart of the node starts with a new lease.
  *
  * <p>A checkpoint that is still in use is also deleted if the disk is nearly full and the
  * checkpoint keeps more than {@link #MAX_REPLACED_BYTES} of replaced files. A node with a full disk

@@ -47,7 +47,10 @@ enum DownloadState {
    * the meantime. The download fetches further batches only if the offered snapshot requires them.
    */
   STANDING_BY,
-  /** The download was interrupted, and keeps its turn for the next attempt. */
+  /**
+   * The download was interrupted, and keeps its turn for the next attempt. If it has been failing
+   * for some time, it can lose the turn to another download.
+   */
   RETRYING,
   /**
    * The download has closed its checkpoint, because the local disk has too little free space for
@@ -57,7 +60,10 @@ enum DownloadState {
 
   /** The events that cause transitions between the states. */
   enum Event {
-    /** No other download is running, or this download still has the turn. */
+    /**
+     * No other download is running, or this download still has the turn and has not been failing
+     * for long.
+     */
     TURN_GRANTED,
     /** Another download is running. */
     TURN_REFUSED,

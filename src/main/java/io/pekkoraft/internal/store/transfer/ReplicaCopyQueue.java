@@ -116,9 +116,9 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Returns the progress of a replica's download, or empty if there is no download, the peer has
-   * not requested it, or it has caught up. Unlike the other instance methods, this method may be
-   * called from any thread.
+   * Returns the progress of a replica's download. The result is empty if there is no download, if
+   * the local peer has not requested the download, or if the download has caught up with its
+   * source. Unlike the other instance methods, this method may be called from any thread.
    */
   Optional<CopyProgress> progressOf(Replica replica) {
     return Optional.ofNullable(published.get(replica.name()));

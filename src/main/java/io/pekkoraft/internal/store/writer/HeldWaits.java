@@ -36,7 +36,7 @@ import java.util.function.LongSupplier;
  * offset that it needs from one instance. For example, suppose that readers wait for the offsets
  * 40, 70 and 90 of instance "a", which then commits offset 75. The first two requests are released,
  * and the third is not touched. After a write that may change more than offsets, such as the start
- * of an instance or the switch to a rebuilt view, all requests for that view are released.
+ * of an instance, all requests for that view are released.
  *
  * <p>This class only chooses when a request is decided. The answer is always computed from the
  * stored data, so a request that is released too early is simply held again.
@@ -55,7 +55,8 @@ final class HeldWaits {
   /**
    * The most recent commit of one projection instance.
    *
-   * @param writtenAt the offset that the event store assigned to the commit itself
+   * @param writtenAt the position of the commit itself in the order of all writes to the event
+   *     store
    * @param offset the offset up to which the instance has processed its source, as stored by the
    *     commit
    */
@@ -89,8 +90,8 @@ final class HeldWaits {
     final Set<WriterRequest> watches = new LinkedHashSet<>();
 
     /**
-     * The event store's offset of the projection's last write that may have changed more than the
-     * offsets of instances.
+     * The position, in the order of all writes to the event store, of the projection's last write
+     * that may have changed more than the offsets of instances.
      */
     long changedAt;
 

@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
  * stores a share of the event store's entities. Its writer is the actor on the leader's node that
  * executes the group's requests.
  *
- * <p>A job is <em>ready</em> when the previous job for the same persistence id has been answered,
- * or is a read that already has its result. A job is therefore always validated against committed
- * data. For example, if two appends to one entity arrive together, the second becomes ready only
- * when the first has been committed or has failed.
+ * <p>A job is <em>ready</em> when the previous job for the same persistence id has been answered.
+ * If the previous job reads an entity, it is enough that its result is known. A job is therefore
+ * always validated against committed data. For example, if two appends to one entity arrive
+ * together, the second becomes ready only when the first has been committed or has failed.
  *
  * <p>The queue outlives each {@link WriterSession} (one period in which this node is the group's
  * writer), so a job that one session returns unfinished keeps its position among the jobs of its

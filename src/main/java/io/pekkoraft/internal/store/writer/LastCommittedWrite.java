@@ -11,9 +11,9 @@ import java.util.TreeMap;
 
 /**
  * Finds, in a peer's Raft log, a time up to which the peer is known to have every acknowledged
- * write. When an event group (one of the event store's Raft groups) has lost its quorum, an
- * operator can let it continue from one surviving peer. This time shows the operator which writes
- * may then be lost: those that were not acknowledged before it.
+ * write. When a Raft group of the replicated journal has lost its quorum, an operator can let the
+ * group continue from one surviving peer. The writes that may then be lost are those that were not
+ * acknowledged before this time.
  *
  * <p>The time of the last write in the log is not such a bound. A partitioned leader may append a
  * write at 10:00:02, although its log lacks a write that the next leader acknowledged at 10:00:01.
@@ -21,12 +21,11 @@ import java.util.TreeMap;
  * all writes that were acknowledged before 10:00:02 precede it in the log.
  *
  * <p>A peer forgets its commit index when it restarts, and cannot learn it again without a leader.
- * However, the log itself proves that some batches are committed. The group's writer is the actor
- * on the leader's node that proposes the writes in numbered batches. Each time a writer takes over
- * the group, it starts a new <em>epoch</em> (see {@link WriterSession}). The writer proposes each
- * batch only once, and has at most {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a
- * limit of 4, the presence of batch 14 therefore proves that batch 10 of the same epoch is
- * committed.
+ * However, the log itself proves that some writes are committed. The group's writer is the actor on
+ * the leader's node that proposes the writes in numbered batches. Each time a writer takes over the
+ * group, it starts a new <em>epoch</em> (see {@link WriterSession}). The writer proposes each batch
+ * only once, and has at most {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a limit of
+ * 4, the presence of batch 14 therefore proves that batch 10 of the same epoch is committed.
  */
 public final class LastCommittedWrite {
   private LastCommittedWrite() {}

@@ -47,9 +47,7 @@ public interface LocalReplica {
    */
   Optional<String> writeRefusal();
 
-  /**
-   * Throws {@link CommandRefused} if a disk is nearly full, as reported by {@link #writeRefusal}.
-   */
+  /** Throws {@link CommandRefused} if {@link #writeRefusal} returns a reason. */
   default void requireDiskSpace() {
     var refusal = writeRefusal();
     if (refusal.isPresent()) {

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The production implementation of {@link LocalReplica}, which serves the writer (the actor that
- * executes a group's requests on the leader's node). It sends proposals and reads of the fence (the
- * group's state machine, which records the current writer's epoch and the last accepted batch) to
- * the local peer's actor, and reads data directly from the peer's replica in the {@link NodeStore}.
+ * executes a group's requests on the leader's node). This class passes proposals to the local
+ * peer's actor, and asks that actor for the {@link Fence} (the in-memory state of the group's state
+ * machine). It reads the stored data directly from the peer's replica in the {@link NodeStore}.
  */
 final class PeerReplica implements LocalReplica {
   private final PeerRegistry registry;

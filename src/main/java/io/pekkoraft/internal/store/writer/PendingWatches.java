@@ -17,16 +17,16 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Holds the {@link Watch} requests that wait at a group's writer. A watch is a long poll through
- * which a node that runs queries learns about the group's progress. It waits either for the next
- * write, or until the {@link Watermark} has reached a given offset (a position in the order of all
- * writes). The writer is the actor that executes the group's requests on the leader's node, and the
- * watermark is its promise that no further write will commit at or below an offset.
+ * Holds the {@link Watch} requests that wait at the writer of a Raft group. The writer is the actor
+ * that executes the group's requests on the leader's node. A watch is a long poll through which a
+ * node that runs queries learns about the group's progress. It waits either for the next write, or
+ * until the {@link Watermark} has reached a given offset (a position in the order of all writes).
+ * The watermark is the writer's promise that no further write will commit at or below an offset.
  *
- * <p>A watch can subscribe to feeds. A feed is the ordered sequence of entries that one query
- * reads, such as all events with one tag. The reply can then contain pages with the new entries of
- * those feeds. A node's live queries share a watch, so the number of watches does not grow with the
- * number of queries.
+ * <p>A watch can subscribe to feeds, and can choose to wait only for writes to those feeds. A feed
+ * is the ordered sequence of entries that one query reads, such as all events with one tag. The
+ * reply can contain pages with the new entries of the subscribed feeds. A node's live queries share
+ * a watch, so the number of watches does not grow with the number of queries.
  */
 final class PendingWatches {
   /**
@@ -36,8 +36,8 @@ final class PendingWatches {
   static final Duration MAX_HOLD = Duration.ofSeconds(2);
 
   /**
-   * Reads the new entries of the subscribed feeds on a thread that may read the store, adds them to
-   * the reply, and then causes {@link #onPagesRead} to be called in the writer's actor.
+   * Asynchronously reads the new entries of the subscribed feeds, adds them to the reply, and then
+   * causes {@link #onPagesRead} to be called in the writer's actor.
    */
   interface PageReader {
     void read(WriterRequest job, Watch watch, GroupProgress progress);
@@ -66,7 +66,7 @@ final class PendingWatches {
   private boolean isTimerSet;
 
   /**
-   * Creates an instance without held watches for one writer session.
+   * Creates an instance that holds no watches yet.
    *
    * @param startTimer starts a timer that causes {@link #answerAll} to be called after {@link
    *     #MAX_HOLD}

@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Remembers the topics, slices and offsets (positions in the order of all writes) of a group's
+ * Remembers the topics, slices and offsets (positions in the order of all writes) of a Raft group's
  * latest committed entity writes, without their payloads. A topic is the hash of something that a
  * query can select, such as a tag, an entity type or a persistence id. {@link PendingWatches} uses
  * this history to answer watches, which are the long polls of a node's live queries. The reply
  * shows which queries a write concerns, so that the other queries need not send a request.
  *
- * <p>The writes that projections make to their offsets and read models are not recorded. No query
- * delivers them, so they must not cause a reply to a watch. After several replies without anything
- * new for its queries, a node pauses before it sends its next watch, and would then receive the
- * next event late.
+ * <p>The writes with which projections store their progress and read models are not recorded. No
+ * query delivers them, so they must not cause a reply to a watch. After several replies without
+ * anything new for its queries, a node pauses before it sends its next watch, and would then
+ * receive the next event late.
  */
 final class RecentWrites {
   /** The maximum number of remembered topics, for all groups of a node together. */

@@ -43,7 +43,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
    *
    * @param onDecided receives each decision in the writer's actor. It is called each time a request
    *     has been decided, unless {@link #drain} removes the request first. A request can be decided
-   *     more than once, for example if it has to wait
+   *     more than once, for example a write that is postponed because a backup has paused writing
    */
   RequestDecider(
       HeadCache heads,
@@ -92,7 +92,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   }
 
   /**
-   * Passes the waiting requests to the threads that read the store. A batch of writes reaches the
+   * Starts the reads for the queued requests that need stored data. A batch of writes reaches the
    * storage engine only some time after Raft has committed it, so each read first waits until
    * {@code lastCommittedBatch} is visible.
    */

@@ -11,9 +11,10 @@ import java.util.Optional;
 
 /**
  * Determines which subscriptions of one {@link Watch} are affected by new writes. A watch is the
- * long poll of a node's live queries, which the group's leader holds instead of answering it at
- * once. Each of its subscriptions selects a feed (the entries that one query reads) by slice range
- * and topic. A topic is what the query selects, such as a tag or an entity type.
+ * long poll that a node sends to a Raft group of the event store on behalf of the node's live
+ * queries. The group's leader holds the watch instead of answering it at once. Each subscription of
+ * the watch selects a feed (the entries that one query reads) by slice range and topic. A topic is
+ * what the query selects, such as a tag or an entity type.
  *
  * <p>In a busy group, a watch may be held during thousands of writes to other feeds. The matcher
  * therefore remembers how far it has examined the {@link RecentWrites}, and examines each write
@@ -55,7 +56,7 @@ final class SubscriptionMatcher {
   }
 
   /**
-   * Returns one update for each subscription, which states only whether its feed has changed.
+   * Returns one update for each subscription, which states only whether its feed may have changed.
    * {@link PendingWatches} reads the new entries afterward if they are needed. Returns an empty
    * list if a write was missed, because the changes are then unknown.
    */

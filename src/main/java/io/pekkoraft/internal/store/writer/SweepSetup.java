@@ -21,8 +21,8 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   private static final Duration GRACE = Duration.ofMinutes(5);
 
   /**
-   * Reads from all groups how far their projections have progressed, which determines the deleted
-   * events that are still needed.
+   * Reads the progress of the projections from all Raft groups of the event store. That progress
+   * determines which deleted events are still needed.
    */
   public interface Survey {
     void read(

@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Removes the deleted events of one Raft group of the event store that were retained for
- * projections, once the projections have processed them or the retention time has expired.
+ * Removes the deleted events of one Raft group of the event store (the replicated journal) that
+ * were retained for projections, once the projections have processed them or the retention time has
+ * expired.
  *
  * <p>A deletion hides events from their entity at once. If their keys were also removed from the
  * database at once, a projection that is behind would miss the events. The keys therefore stay for
@@ -42,9 +43,9 @@ import java.util.function.LongSupplier;
  * </ol>
  *
  * Offsets are taken from the node's {@link HybridClock}. Each reply in step 1 advances that clock
- * to at least the clock of the replying node. A sweep therefore gets a higher offset than the
- * writes with which the projections stored that progress. As a result, a restore to a point in time
- * never includes the sweep without those writes.
+ * to at least the highest offset that the replying node knows of. A sweep therefore gets a higher
+ * offset than the writes with which the projections stored their progress. As a result, a restore
+ * to a point in time never includes the sweep without those writes.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
@@ -74,9 +75,9 @@ final class Sweeper {
 
   /**
    * The value that {@link #lastDeletion} had when the latest successful read of the projections'
-   * progress started. The events of deletions above this offset are retained. A projection may have
-   * started between the read and such a deletion, and would then need the events. See {@link
-   * DeletionHolds#knownTo}.
+   * progress started. The events of deletions above this offset are retained, unless {@link
+   * #expiredTo} covers them. A projection may have started between the read and such a deletion,
+   * and would then need the events. See {@link DeletionHolds#knownTo}.
    */
   private long knownTo;
 

@@ -107,9 +107,9 @@ final class Watermark {
 
   /**
    * Returns how long a new writer must wait for its clock to reach the ceiling of the previous
-   * writer, at most {@link #CEILING_AHEAD_MICROS}. Without this wait, the new writer's offsets
-   * would be ahead of the time, and a later write on another node could get a lower offset even
-   * though the clocks of the two nodes agree.
+   * writer, at most {@link #CEILING_AHEAD_MICROS}. Without this wait, the times in the new writer's
+   * offsets would lie in the future. A later write on another node could then get a lower offset,
+   * even though the clocks of the two nodes agree.
    */
   static Duration delayOfNextWriter(HybridClock clock, WriterHandover handover) {
     var micros =

@@ -42,8 +42,8 @@ final class WriteSequencer {
   private int storedFormat;
 
   /**
-   * The group's latest {@link TimeMark}, including any change that is still in the pipeline. Empty
-   * if the group has no time mark yet.
+   * The group's latest {@link TimeMark}, including any change that is still in the pipeline. It may
+   * be empty until the first write of this session.
    */
   private Optional<TimeMark> timeMark;
 
@@ -106,8 +106,8 @@ final class WriteSequencer {
    */
   Draft draft(WriterRequest job) {
     if (job.request instanceof ImportSlice imported) {
-      // Advance the clock, because imported events keep their original offsets, and new offsets
-      // must be above those.
+      // Advance the clock from which new offsets are taken, because imported events keep their
+      // original offsets, and new offsets must be above those.
       watermark.skipTo(Offsets.reservedAfter(imported.lastOffset()));
     }
     var time = clock.time().now();

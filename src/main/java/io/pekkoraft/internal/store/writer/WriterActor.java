@@ -86,9 +86,9 @@ final class WriterActor {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * The delay after an exception before the actor proposes {@code BeginEpoch} again by itself. The
-   * delay keeps a persistent error from filling the Raft log with these commands. An incoming
-   * request triggers the command without delay.
+   * The delay after an exception before the actor proposes {@code BeginEpoch} again. The delay
+   * keeps a persistent error from filling the Raft log with these commands. An incoming request, or
+   * a batch that is in doubt, triggers the command sooner.
    */
   private static final Duration CLAIM_DELAY_AFTER_EXCEPTION = Duration.ofSeconds(1);
 

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts the callbacks of a {@link LocalReplica}, and the expiry of timers, into messages to the
  * {@link WriterActor}. That actor, the <em>writer</em>, executes the requests to one Raft group of
- * the event store. Its state is thereby accessed only from within the actor.
+ * the event store. The conversion ensures that the writer's state is accessed only from within the
+ * actor.
  */
 record WriterMailbox(ActorRef<WriterMessage> self, TimerScheduler<WriterMessage> timers) {
   /**

@@ -33,8 +33,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record LeadershipLost() implements WriterMessage {}
 
   /**
-   * A timer message that follows an exception in the actor, which has ended its session or claim.
-   * The actor then tries to become the writer again, even if no request is waiting.
+   * A timer message that is scheduled when an exception has ended the actor's session or claim. The
+   * actor then tries to become the writer again, even if no request is waiting.
    */
   record ClaimDue() implements WriterMessage {}
 
@@ -112,10 +112,10 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record BatchFailed(WriterSession session, long batch, Throwable cause) implements WriterMessage {}
 
   /**
-   * A reader thread has evaluated requests against the stored data.
+   * Another thread has evaluated requests against the data in the local store.
    *
-   * @param decided the decisions for a prefix of {@code requests}, in the same order. The remaining
-   *     requests must be read again
+   * @param decided the results for a prefix of {@code requests}, in the same order. The remaining
+   *     requests must be evaluated later
    */
   record StoreRead(WriterSession session, List<WriterRequest> requests, List<Decided> decided)
       implements WriterMessage {}

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to the event store that is being processed by a group's writer, together with its
  * callback and the bookkeeping of the {@link JobQueue}. The writer ({@link WriterActor}) executes
- * the requests to one of the store's Raft groups on the leader's node. Its code calls such a
- * request a <em>job</em>.
+ * the requests to one of the store's Raft groups on the leader's node. The writer's code calls such
+ * a request a <em>job</em>.
  */
 public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
@@ -69,7 +69,8 @@ public final class WriterRequest {
    *
    * @param callback is called once, with the result or the failure, and must not block. After
    *     {@code OutcomeUnknown}, the request may have taken effect. After any other failure, it has
-   *     not
+   *     not, except that a request that is not atomic, such as a deletion of snapshots, may be
+   *     partly done
    */
   public <R> WriterRequest(
       RequestSender sender,
@@ -96,8 +97,8 @@ public final class WriterRequest {
     this.workload = request.workload();
     this.reservation = reservation;
     this.callback = (BiConsumer<Object, Throwable>) callback;
-    // Do not count long polls against the memory limit, because idle readers must not fill the
-    // queue. The writer holds such a request only for a limited time.
+    // Do not count long polls against the JobQueue's memory limit, because idle readers must not
+    // fill the queue. The writer holds such a request only for a limited time.
     this.bytes = request.waits() ? 0 : OVERHEAD_BYTES + request.payloadBytes();
   }
 

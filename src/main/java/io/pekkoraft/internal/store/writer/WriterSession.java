@@ -168,7 +168,8 @@ final class WriterSession {
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
     this.decider = new RequestDecider(heads, reads, watches, waits, sweeper, this::execute);
 
-    // Clean up after the large writes and the deletions that earlier sessions did not finish.
+    // Clean up after the deletions and the writes of several steps that earlier sessions did not
+    // finish.
     handover.cleanup().forEach(pipeline::addStep);
     handover.unswept().forEach(id -> jobs.sweep(new Sweep(id)));
     if (handover.holdsEvents()) {
@@ -206,9 +207,9 @@ final class WriterSession {
   // Executing requests.
 
   /**
-   * Takes the ready jobs from the queue, and starts the reads and proposals that are due. The actor
-   * calls this method once after all the messages that were in its mailbox, so that their writes
-   * can share a batch.
+   * Takes the jobs that are ready (see {@link JobQueue}) from the queue, and starts the reads and
+   * proposals that are due. The actor calls this method once after all the messages that were in
+   * its mailbox, so that their writes can share a batch.
    *
    * @param mayWrite false while a backup has paused writing. See {@link SessionState#PAUSED}
    */

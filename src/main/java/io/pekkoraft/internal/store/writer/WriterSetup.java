@@ -24,8 +24,9 @@ import java.util.function.Supplier;
  *     in flight when it had to stop writing, for example because this node lost the leadership
  * @param activeFormat returns the cluster's active format version, which determines the formats in
  *     which data may be written
- * @param evictions returns the evictions of nodes from the cluster that this node knows of. It
- *     returns the same list instance until the evictions change
+ * @param evictions returns the {@link Eviction}s (decisions that a node must leave the Pekko
+ *     Cluster) that this node knows of. It returns the same list instance until the evictions
+ *     change
  */
 record WriterSetup(
     HybridClock clock,

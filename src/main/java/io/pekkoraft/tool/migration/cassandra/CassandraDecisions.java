@@ -25,7 +25,7 @@ public record CassandraDecisions(
 
   /**
    * Determines which events are kept if two writers have persisted events for the same entity
-   * concurrently. {@code STOP} makes no choice, so such events prevent the copy.
+   * concurrently. {@code STOP} makes no choice, so such events prevent the migration.
    */
   public enum Duplicates {
     STOP,
@@ -42,8 +42,8 @@ public record CassandraDecisions(
 
   /**
    * Determines what happens to an event that is in the tag view but not in the journal table,
-   * usually because the event was deleted. With {@code STOP}, such an event prevents the copy. With
-   * {@code DROP}, the event is omitted.
+   * usually because the event was deleted. With {@code STOP}, such an event prevents the migration.
+   * With {@code DROP}, the event is omitted.
    */
   public enum TagOnly {
     STOP,

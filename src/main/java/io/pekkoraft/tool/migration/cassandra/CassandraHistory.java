@@ -77,8 +77,8 @@ final class CassandraHistory {
   private long previousNumber;
 
   /**
-   * The writer UUIDs that have appeared so far. {@link #newestWriter} is the most recent addition
-   * to this set.
+   * The writer UUIDs that have appeared so far. The set is cleared at the event where the entity's
+   * recovery would start. {@link #newestWriter} is the most recent addition to this set.
    */
   private final Set<String> writers = new HashSet<>();
 
@@ -173,9 +173,9 @@ final class CassandraHistory {
   private void choose(List<Stored> candidates) {
     var last = candidates.get(candidates.size() - 1);
     // Determine the event that Pekko's replay filter would keep. The filter ignores the events of a
-    // writer once a newer writer has appeared, so it may keep none of the candidates. If a snapshot
-    // covers this sequence number, keep the last candidate in that case, because the snapshot may
-    // include its effect.
+    // writer once a newer writer has appeared, so it may keep none of the candidates. If it keeps
+    // none but a snapshot covers this sequence number, use the last candidate, because the snapshot
+    // may include the effect of that event.
     var replayed = number <= lastSnapshot ? last : null;
     for (var candidate : candidates) {
       var writer = candidate.event().writer();

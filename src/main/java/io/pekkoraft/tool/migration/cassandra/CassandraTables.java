@@ -36,7 +36,7 @@ public final class CassandraTables implements AutoCloseable {
   /**
    * Driver settings that take precedence over the operator's configuration. In particular, the
    * driver must not retry its first connection: an application may wait for its database
-   * indefinitely, but the command must fail and report the cause.
+   * indefinitely, but the migration tool must fail and report the cause.
    */
   private static final String OVERRIDES =
       """

@@ -118,7 +118,7 @@ final class CassandraTimeline {
    */
   List<String> end(boolean dropsUnprojected, Consumer<SourceRow> rows) {
     // Insert each projection as an entry that contains only its name. The entry sorts directly
-    // after the last event that the projection has processed.
+    // after the events whose time is not later than the projection's stored offset.
     projections.forEach((name, time) -> put(time, new RecordOutput().text(name)));
     sorted.entries().forEach(entry -> assignOffset(entry, rows));
     var lines = new ArrayList<String>();

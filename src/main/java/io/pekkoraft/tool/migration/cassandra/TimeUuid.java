@@ -48,8 +48,9 @@ record TimeUuid(long ticks, long node) {
   /**
    * Returns an artificial time that precedes all events of a persistence id. If the id has deleted
    * events, the import stores a placeholder row that records the last deleted sequence number. That
-   * row needs an offset, which is derived from this time. The time is in 2010, before the plugin
-   * existed. It is derived from a hash of the id, so few other ids have the same time.
+   * row needs an offset, which is derived from this time. The time is in 2010, before
+   * pekko-persistence-cassandra existed. It is derived from a hash of the id, so few other ids have
+   * the same time.
    *
    * <p>The time is at least 2^32 ms after the start of 2010, so that its offset is at least 2^44.
    * This matters if the event store is later copied into JDBC tables, which need small, consecutive

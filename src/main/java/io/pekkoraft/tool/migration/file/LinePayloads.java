@@ -15,8 +15,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * Determines the bytes to store for a payload in an export file. A line may give the payload as
- * exact bytes ({@code base64}), in an editable form ({@code json}), or in both forms.
+ * Determines the bytes to store for a payload in an export file (see {@link ExportLine}). A line of
+ * that file may give the payload as exact bytes ({@code base64}), in an editable form ({@code
+ * json}), or in both forms.
  *
  * <p>To edit a payload, the user changes the JSON and deletes the bytes. If a line has both forms
  * and they differ, using the bytes would silently ignore an edit, so the line is rejected.

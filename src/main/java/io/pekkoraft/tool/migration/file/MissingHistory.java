@@ -86,8 +86,8 @@ final class MissingHistory {
    * @param offset the highest offset among the deleted events
    * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, for
    *     example with {@code ctl delete-entity}, or 0 if the events were deleted in another way.
-   *     Unlike other deletions, a removal tells the projections that start later to ignore the
-   *     entity (see {@link DeletionMark#removedAt})
+   *     Unlike other deletions, a removal tells the projections that later start from scratch to
+   *     ignore the entity (see {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion marker must be positive.");
@@ -97,9 +97,9 @@ final class MissingHistory {
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
     // The ANY_SLICE key passes this mark on to the topics into which an edit has moved events (see
-    // inheritMarks). The mark of a removed entity need not be passed on. All projections must be
-    // rebuilt after an edited file is imported, and a rebuilt projection ignores the entities that
-    // were removed before the rebuild.
+    // inheritMarks). The mark of a removed entity is not passed on. All projections must be rebuilt
+    // after an edited file is imported, and a rebuild that starts from scratch (see
+    // SourceStarts.isFromScratch) ignores the entities that were removed before it.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }

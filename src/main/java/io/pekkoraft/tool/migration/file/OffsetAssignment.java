@@ -18,18 +18,18 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Assigns offsets to the rows that are imported from an export file. A row keeps its exported
- * offset if possible, because projections have stored these offsets, often in a database that the
- * import cannot access.
+ * Assigns offsets to the {@linkplain SourceRow rows}, such as events and durable states, that are
+ * imported from an export file. A row keeps its exported offset if possible, because projections
+ * have stored these offsets, often in a database that the import cannot access.
  *
- * <p>The rows of a renamed persistence id usually cannot keep their offsets, because an offset of
- * the event store consists of a microsecond and the slice of the id (one of Pekko's 1024 partitions
- * of the persistence ids), and a new id usually has a different slice. For example, a row that
- * moves from slice 821 to slice 156 needs the offset of slice 156 in the same microsecond. The
- * slices may belong to different Raft groups of the exported store, and the group of slice 156 may
- * already have assigned that offset to a different row. Such rows are therefore buffered on disk
- * until all other offsets are known, and are moved to the next free microsecond if their offset is
- * in use.
+ * <p>A user may rename a persistence id by editing the file. The rows of that id usually cannot
+ * keep their offsets, because an offset of the event store consists of a microsecond and the slice
+ * of the id (one of Pekko's 1024 partitions of the persistence ids), and a new id usually has a
+ * different slice. For example, a row that moves from slice 821 to slice 156 needs the offset of
+ * slice 156 in the same microsecond. The slices may belong to different Raft groups of the exported
+ * store, and the group of slice 156 may already have assigned that offset to a different row. Rows
+ * that change their slice are therefore buffered on disk until all other offsets are known, and are
+ * moved to the next free microsecond if their offset is in use.
  */
 final class OffsetAssignment {
   private final long exportedTo;

@@ -156,8 +156,9 @@ public final class CopyToJdbc {
 
   /**
    * Translates the offsets of the projections, so that the projections can continue on the JDBC
-   * tables, and writes them to the offset table if one was given. Call this method after {@link
-   * #run}. Returns the lines to print for the operator.
+   * tables. If {@link ProjectionOffsets#table} names an offset table of {@code JdbcProjection}, the
+   * new offsets are written to that table. Call this method after {@link #run}. Returns the lines
+   * to print for the operator.
    */
   public List<String> translateOffsets() {
     return CopyFailures.explained(

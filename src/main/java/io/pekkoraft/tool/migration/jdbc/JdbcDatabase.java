@@ -26,9 +26,9 @@ import org.apache.pekko.Done;
 import org.postgresql.PGConnection;
 
 /**
- * Runs the SQL statements of a migration on PostgreSQL, MySQL or MariaDB. Idle connections are
- * reused, and a new connection is opened when all are busy, so there are as many connections as
- * concurrent callers. This class is thread-safe.
+ * Runs the SQL statements of a migration from or to the tables of pekko-persistence-jdbc, on
+ * PostgreSQL, MySQL or MariaDB. Idle connections are reused, and a new connection is opened when
+ * all are busy, so there are as many connections as concurrent callers. This class is thread-safe.
  */
 public final class JdbcDatabase implements AutoCloseable {
   /**
@@ -294,7 +294,8 @@ public final class JdbcDatabase implements AutoCloseable {
 
   /**
    * Wraps a database error in an exception for the operator. The message omits the URL, which may
-   * contain a password, and the parameter values of a failed batch.
+   * contain a password. For a failed batch, it quotes the underlying error if there is one, because
+   * the batch's own message may list all parameter values.
    */
   private IllegalStateException failure(SQLException e) {
     var message = Objects.requireNonNullElse(e.getNextException(), e).getMessage();

@@ -76,8 +76,8 @@ public final class JdbcSource implements MigrationSource {
   /**
    * Returns a subquery for the table of a part (events, snapshots or durable states), extended so
    * that all parts have these columns: {@code number} (the sequence number or revision), {@code
-   * place} (the row's offset in queries; a snapshot has none and repeats its sequence number),
-   * {@code deleted}, {@code row_hash} and {@code bytes}.
+   * place} (the row's offset in Pekko Persistence Query; a snapshot has none and repeats its
+   * sequence number), {@code deleted}, {@code row_hash} and {@code bytes}.
    */
   private String rows(Part part) {
     var columns =

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * Finds the persistence ids or tags that are spelled differently but that MySQL treats as equal,
- * and maps them to the spelling that the operator has chosen.
+ * and maps them to the spelling that the operator has chosen. A migration needs this mapping to
+ * copy rows from MySQL to the event store (this library's storage for Pekko Persistence).
  *
  * <p>With MySQL's usual collations, {@code bob} and {@code Bob} are the same entity, although each
  * row keeps the spelling with which it was written. The event store compares names exactly, so

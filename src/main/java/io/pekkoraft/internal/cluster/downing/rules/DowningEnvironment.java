@@ -26,8 +26,8 @@ public interface DowningEnvironment {
   }
 
   /**
-   * Returns the members of the Pekko Cluster, oldest first. The list is empty until this node has
-   * joined.
+   * Returns the members of the Pekko Cluster that are in this node's data center, oldest first. The
+   * list is empty until this node has joined.
    */
   List<MemberState> members();
 
@@ -71,8 +71,8 @@ public interface DowningEnvironment {
   Optional<Integer> ownDataDir();
 
   /**
-   * Returns the Pekko Cluster uid of each running node that has a data directory, by the number of
-   * that directory in the placement table.
+   * Returns the Pekko Cluster uid of each reachable node that has opened its data directory, by the
+   * number of that directory in the placement table.
    */
   Map<Integer, Long> presentDataDirs();
 

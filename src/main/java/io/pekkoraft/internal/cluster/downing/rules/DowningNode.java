@@ -191,12 +191,12 @@ public final class DowningNode {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // A long gap between two ticks means that this process was paused, for example by garbage
-    // collection. All nodes may have been paused together, so extend this node's lease to give the
-    // node time to renew it. Further pauses do not extend the lease again until a quorum has
-    // renewed it. If the node was evicted during the pause, the event store fences it (see the
-    // class comment). If the node is a voter, also give the other members time to renew their
-    // leases. A shorter pause needs no special handling, because a lease outlasts it.
+    // A gap of more than half a lease between two ticks means that this process was paused, for
+    // example by garbage collection. All nodes may have been paused together, so extend this node's
+    // lease to give the node time to renew it. Further pauses do not extend the lease again until a
+    // quorum has renewed it. If the node was evicted during the pause, the event store fences it
+    // (see the class comment). If the node is a voter, also give the other members time to renew
+    // their leases. A shorter pause needs no special handling, because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -226,10 +226,10 @@ public final class DowningNode {
    * is not committed yet, and is never adopted. A table with the same id as the current table is
    * adopted if its version is higher.
    *
-   * <p>A table with a different id comes from data directories that were emptied or restored. A
-   * node adopts such a table only if it has never held a lease. Otherwise the node keeps the old id
-   * in its renewals. Voters that use the new table ignore these renewals, so the node's lease
-   * expires and the node shuts down.
+   * <p>A table with a different id comes from nodes whose stored data was deleted or restored from
+   * a backup. A node adopts such a table only if the node has never held a lease. Otherwise the
+   * node keeps the old id in its renewals. Voters that use the new table ignore these renewals, so
+   * the node's lease expires and the node shuts down.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
@@ -341,8 +341,8 @@ public final class DowningNode {
   }
 
   /**
-   * Downs the members that have certainly stopped (step 3 in the class comment), and updates the
-   * overrides of Pekko's failure detector.
+   * Downs the evicted members that are considered to have stopped (step 3 in the class comment),
+   * and updates the overrides of Pekko's failure detector.
    *
    * <p>Pekko removes a member that is unavailable and either down or exiting. This method therefore
    * reports a member as unavailable as soon as the member is {@link #removable}, and keeps an
@@ -393,9 +393,9 @@ public final class DowningNode {
    * can do only if they know of its eviction. A node that is still joining also waits, so that a
    * member that is up can act first (see {@link #letsOthersGoFirst}).
    *
-   * <p>A member sees an eviction only after it has saved the new placement table to its disk. The
-   * wait is limited to the duration of one lease, so a member with a failed disk delays the
-   * failover by no more than that.
+   * <p>A member that stores data sees an eviction only after it has saved the new placement table
+   * to its disk. The wait is limited to the duration of one lease, so a member with a failed disk
+   * delays the failover by no more than that.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =

@@ -11,8 +11,9 @@ import java.util.function.ToLongFunction;
 /**
  * The voters that grant member leases (the right to stay in the Pekko Cluster), and the rule for
  * what counts as a quorum of them. They are the voters of the placement group, the Raft group that
- * replicates the placement table, which records the data directories that hold the replicas of each
- * group. A voter is identified by the number of its data directory.
+ * replicates the placement table. That table records which data directories hold the replicas of
+ * each group. A data directory is the storage of one node, and a voter is identified by the number
+ * of its data directory.
  *
  * <p>While a replica of the placement group is moving to another data directory, a quorum needs a
  * majority of both the old and the new voters, as in joint consensus (§6). Each node derives the

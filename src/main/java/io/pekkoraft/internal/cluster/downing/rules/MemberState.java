@@ -16,7 +16,7 @@ public record MemberState(
   public enum Status {
     /** The member is joining or weakly up. */
     JOINING,
-    /** The member is up or leaving. */
+    /** The member is up, preparing or ready for shutdown, or leaving. */
     UP,
     EXITING,
     DOWN

@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when this node forms a new Pekko Cluster, for example after all nodes were restarted. The
- * {@link ClusterJoiner} calls it on each tick. The {@link FoundingRules} define the conditions, and
- * this class adds the waiting times for which each condition must hold. Not thread-safe.
+ * {@link ClusterJoiner} calls {@link #tick} periodically. The {@link FoundingRules} define the
+ * conditions, and this class adds the waiting times for which each condition must hold. Not
+ * thread-safe.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and also the
  * members of the Pekko Cluster. A member is one run of a node, so a node that has restarted is no

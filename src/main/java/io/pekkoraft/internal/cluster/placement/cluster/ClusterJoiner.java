@@ -101,10 +101,11 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Returns true if the placement table lists this node as a cluster member, or lists its data
-   * directory (where it stores its replicas) and does not mark that directory as lost. Until then,
-   * this node must not use the event store (this library's storage for Pekko Persistence), because
-   * an entity could run in two clusters.
+   * Returns true if the placement table lists this node as a cluster member, or lists the node's
+   * data directory (where the node stores its replicas). A directory that the table marks as lost
+   * (given up after a long absence) does not count. While the result is false, this node must not
+   * use the event store (this library's storage for Pekko Persistence), because an entity could run
+   * in two clusters.
    *
    * <p>With the library's downing provider, each member holds a lease that it must renew with the
    * placement group, and stops when that lease expires. If all members become unreachable, the
@@ -151,11 +152,11 @@ public final class ClusterJoiner {
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
-    // Forbid Cluster Bootstrap to form a new cluster if any reachable node with this table has a
-    // data directory, because the placement group then decides when a cluster is formed. Otherwise
-    // the placement group may no longer exist: its data may be gone from all disks, while nodes
-    // that store no data still hold the table in memory. Bootstrap must then be able to form a new
-    // cluster.
+    // Forbid Cluster Bootstrap to form a new cluster if a reachable node that shares this node's
+    // placement table has a data directory, because the placement group then decides when a cluster
+    // is formed. If there is no such node, the placement group may no longer exist: its data may be
+    // gone from all disks, while nodes that store no data still hold the table in memory. Bootstrap
+    // must then be able to form a new cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {

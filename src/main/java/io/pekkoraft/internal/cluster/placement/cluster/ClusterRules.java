@@ -55,15 +55,16 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
    * <p>The main cluster is chosen by these criteria, in this order:
    *
    * <ol>
-   *   <li>The placement table records one of its members.
-   *   <li>It has a seed node. This matters because restarted nodes join through the seed nodes.
-   *   <li>It has the most nodes with a data directory in which replicas may run ({@link
+   *   <li>The placement table records one of the cluster's members.
+   *   <li>The cluster has a seed node. This matters because restarted nodes join through the seed
+   *       nodes.
+   *   <li>The cluster has the most nodes with a data directory in which replicas may run ({@link
    *       NodeReport#open}). Nodes without a data directory are not counted, because they do not
    *       necessarily exchange reports with each other, so that different nodes could arrive at
    *       different counts.
-   *   <li>It has the lowest address among those counted nodes, or among all nodes if none was
-   *       counted.
-   *   <li>It has the most nodes in total.
+   *   <li>The cluster has the lowest address among those counted nodes, or among all nodes if none
+   *       was counted.
+   *   <li>The cluster has the most nodes in total.
    * </ol>
    */
   List<NodeReport> mainCluster() {

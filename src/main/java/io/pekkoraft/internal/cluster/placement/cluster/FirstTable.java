@@ -9,9 +9,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Decides when a new cluster creates its first placement table, which assigns the replicas of all
- * groups to data directories (the storage of one node each). A single node must create the table:
- * the oldest member of the Pekko Cluster that has a data directory. This is the only step for which
- * the replicas depend on Pekko Cluster.
+ * Raft groups to data directories (the storage of one node each). A single node must create the
+ * table: the oldest member of the Pekko Cluster that has a data directory.
  *
  * @param directory the list of nodes (not a data directory). It holds the latest reports in which
  *     this node and the reachable nodes describe themselves

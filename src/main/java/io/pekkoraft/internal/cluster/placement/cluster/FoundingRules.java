@@ -69,7 +69,8 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns those of the given members that may still be running. A member is known to have stopped
-   * only if a different incarnation (another run of a node) now reports from its address.
+   * only if a different incarnation (another run of a node) is now reachable at the member's
+   * address.
    */
   List<NodeIncarnation> notRestarted(List<NodeIncarnation> members) {
     return members.stream()

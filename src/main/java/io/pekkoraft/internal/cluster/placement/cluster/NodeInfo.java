@@ -7,8 +7,8 @@ import java.util.Optional;
  * The state of one node as the reporting node observes it, for the cluster status. The described
  * node may be the reporting node itself.
  *
- * @param address the node's Artery address as {@code host:port}. While the node is down, this is
- *     its last known address
+ * @param address the node's Artery address as {@code host:port}. While the node is unreachable,
+ *     this is its last known address
  * @param membership the node's membership state in the Pekko Cluster
  * @param version the release of this library that the node runs, or empty if it is unknown
  * @param appVersion the node's {@code pekko.cluster.app-version}, or empty if it is unknown or not
@@ -39,13 +39,13 @@ public record NodeInfo(
      * requests until it has joined.
      */
     JOINING,
-    /** The node is down and is not a member of the cluster. */
+    /** The node is unreachable and is not a member of the cluster. */
     NONE,
     /** The node's last known process has been evicted (ordered to leave the cluster). */
     EVICTED,
     /**
-     * The node is a member of a different Pekko Cluster, so shards and singletons may be running
-     * twice.
+     * The node is a member of a Pekko Cluster other than the main one (see {@link
+     * ClusterRules#mainCluster}), so shards and singletons may be running twice.
      */
     SECOND_CLUSTER
   }

@@ -85,8 +85,8 @@ public final class GroupClients {
    * Returns the current membership configuration of a group if it is committed. An uncommitted
    * configuration is not returned, because it may still be undone if the leader fails.
    *
-   * @return the configuration, or empty while the group has no leader or a membership change is in
-   *     progress
+   * @return the configuration, or empty if no peer reports that it is the leader, or if the
+   *     leader's configuration is uncommitted or joint (§6)
    */
   public CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
     return of(group).admin().status().thenApply(all -> committedConfiguration(all.values()));

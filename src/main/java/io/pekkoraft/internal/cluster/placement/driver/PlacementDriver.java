@@ -112,8 +112,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private Optional<PlacementTable> proposed = Optional.empty();
 
   /**
-   * For each move, the version of the table in which this driver first saw the move. See {@link
-   * #mayChangeVoters}.
+   * For each move, the version that the table had when this driver first started a step of the
+   * move. See {@link #mayChangeVoters}.
    */
   private final Map<Move, Long> firstVersions = new HashMap<>();
 
@@ -381,8 +381,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /**
    * Returns true if the move may proceed to the step that changes the group's voters. A move of the
-   * placement group must wait until the move is in the local copies of the table that a quorum of
-   * that group's voters have saved.
+   * placement group must wait until a quorum of that group's voters have each saved a local copy of
+   * the table that lists the move.
    *
    * <p>The reason is that these voters also grant the member leases (the time-limited permissions
    * of cluster members to keep running). A lease needs a quorum of the voters, and each node looks

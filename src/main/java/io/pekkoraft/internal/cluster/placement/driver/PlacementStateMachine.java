@@ -17,10 +17,10 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The state machine of the placement group. Its only state is the {@link PlacementTable}, which
- * assigns the replicas of all groups to data directories (the storage of one node each). A command
- * replaces the whole table with a compare-and-set on the table's version. {@link PlacementGroup} is
- * the client for this state machine.
+ * The state machine of the placement group, the Raft group that stores the {@link PlacementTable}.
+ * That table is its only state, and assigns the replicas of Raft groups to data directories (the
+ * storage of one node each). A command replaces the whole table with a compare-and-set on the
+ * table's version. {@link PlacementGroup} is the client for this state machine.
  */
 public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
   /**

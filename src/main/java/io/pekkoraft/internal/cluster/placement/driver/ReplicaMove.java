@@ -47,7 +47,7 @@ record ReplicaMove(
   enum StepResult {
     /** The step has succeeded, and the next step can follow immediately. */
     CONTINUE,
-    /** The new peer or the group is not ready yet, so the driver tries again on a later tick. */
+    /** The new peer or the group is not ready yet, so the driver tries again later. */
     WAIT,
     /**
      * The move is complete: the group contains the new peer and no longer contains the old peer.

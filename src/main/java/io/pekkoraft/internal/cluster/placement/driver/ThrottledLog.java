@@ -28,8 +28,9 @@ public final class ThrottledLog {
   public enum Topic {
 
     /**
-     * This node is waiting to use its data directory (where it stores its replicas), must not use
-     * the directory, or cannot write to it.
+     * This node is waiting to use its data directory (where it stores its replicas), cannot write
+     * to the directory, or refuses to create a new cluster because another node has the data of an
+     * existing one.
      */
     DATA_DIR_STATE,
 

@@ -131,11 +131,11 @@ public final class DataDirCheck {
   /**
    * Returns true if the other node has a placement table with a different id and prevails over this
    * node, so that this node's data directory must be rejected. The other node prevails only if it
-   * can reach a majority of its table's data directories, so that a single disk from another
-   * cluster cannot stop a running cluster. Its cluster must also be the larger one (see {@link
-   * #BY_CLUSTER_SIZE}). If the sizes are equal and the two nodes have joined the same Pekko
-   * Cluster, the table of that Pekko Cluster's oldest member wins. The table id breaks any
-   * remaining tie.
+   * can reach a majority of its table's data directories, not counting those marked as lost. This
+   * prevents a single disk from another cluster from stopping a running cluster. The other node's
+   * cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}). If the sizes are equal and
+   * the two nodes have joined the same Pekko Cluster, the table of that Pekko Cluster's oldest
+   * member wins. The table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

@@ -62,11 +62,12 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
    * (see {@link NodeReport.TableSummary#outranks}), for two reasons:
    *
    * <ul>
-   *   <li>The member will not switch to this node's table, because a node never replaces its first
-   *       table with a first table that has a lower id.
+   *   <li>The member will not switch to this node's table, because a node with a data directory
+   *       never replaces its first table with a first table that has a lower id.
    *   <li>The member may have had this node's table earlier, but the group cannot have bootstrapped
-   *       at that time. A node gives up its first table for another first table only when this
-   *       method returns true. So the table was already blocked when the member gave it up.
+   *       at that time. A node with a data directory gives up its first table for another first
+   *       table only when this method returns true. So the table was already blocked when the
+   *       member gave it up.
    * </ul>
    */
   public boolean isFoundingBlocked(PlacementTable table) {
@@ -116,8 +117,8 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   }
 
   /**
-   * Returns, for each present data directory, the state machines that the application has
-   * initialized on its node.
+   * Returns, for each present data directory in the table, the state machines that the application
+   * has initialized on its node.
    */
   MachineHosts machineHosts(PlacementTable table) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();

@@ -32,8 +32,8 @@ import org.apache.pekko.serialization.SerializationExtension;
  *
  * <p>A request and its response each carry the sender's report, and also the sender's placement
  * table if the receiver needs it. This node sends a request to another node when its own report has
- * changed, or when the last report from that node is 1 second old. If no report has changed for a
- * while, that interval is 2.5 seconds.
+ * changed, or when the last report from that node is 1 second old. If the cluster has been healthy
+ * and unchanged for a while, that interval is 2.5 seconds.
  *
  * <p>All times are in nanoseconds. Not thread-safe: the {@code PlacementActor} owns the instance.
  */
@@ -43,14 +43,14 @@ public final class NodeGossip {
   private static final long REFRESH_AFTER = Duration.ofSeconds(1).toNanos();
 
   /**
-   * The refresh interval that replaces {@link #REFRESH_AFTER} while no report changes. It leaves
-   * room for three refreshes within {@link #REPORT_TIMEOUT}.
+   * The refresh interval that replaces {@link #REFRESH_AFTER} in a healthy, unchanged cluster. It
+   * leaves room for three refreshes within {@link #REPORT_TIMEOUT}.
    */
   private static final long STEADY_REFRESH_AFTER = Duration.ofMillis(2500).toNanos();
 
   /**
    * A node that has sent no report for this long no longer counts as reachable, even if it still
-   * answers pings.
+   * answers the transport's pings.
    */
   private static final long REPORT_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
@@ -134,8 +134,8 @@ public final class NodeGossip {
    * Sends this node's report to each contact that has not been sent the current report yet, or
    * whose own report is missing or needs a refresh.
    *
-   * @param isSteady true if no report has changed for a while, so that the longer refresh interval
-   *     applies
+   * @param isSteady true if the cluster has been healthy and unchanged for a while, so that the
+   *     longer refresh interval applies
    */
   public void send(Collection<Address> contacts, boolean isSteady, long now) {
     var refreshAfter = isSteady ? STEADY_REFRESH_AFTER : REFRESH_AFTER;

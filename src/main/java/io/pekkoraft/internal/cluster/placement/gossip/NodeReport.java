@@ -14,10 +14,10 @@ import org.apache.pekko.actor.Address;
 /**
  * The description of itself that each node sends to the other nodes with {@link NodeGossip}. From
  * these reports, a node learns where the data directories (in which nodes store their replicas)
- * are, which node leads each group, and which Pekko Cluster the other nodes have joined.
+ * are, which node leads each Raft group, and which Pekko Cluster the other nodes have joined.
  *
  * @param uid the uid by which the library's transport identifies the node's process
- * @param formats the format versions that the node supports
+ * @param formats the versions of the library's disk and network formats that the node supports
  * @param dataDir the node's data directory. Empty if the node has no directory or must not use it,
  *     for example because the directory belongs to another cluster
  * @param open true if the data directory has passed the {@link DataDirCheck}, so that its replicas
@@ -26,7 +26,8 @@ import org.apache.pekko.actor.Address;
  *     nodes that hold the replicas of each group
  * @param ledGroups the groups whose leader runs on the node
  * @param presentDataDirs the node addresses of the open data directories that the node can reach,
- *     including its own directory, by directory id
+ *     including its own directory, by directory id. Another node counts only if its placement table
+ *     has the same id
  * @param membership the node's view of its Pekko Cluster
  * @param machines the names of the state machines that the application has initialized on the node
  */

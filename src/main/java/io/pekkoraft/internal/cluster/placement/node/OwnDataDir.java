@@ -64,8 +64,8 @@ public final class OwnDataDir {
       new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
 
   /**
-   * For each peer that was moved away and could not be deleted, the reason why the last attempt
-   * failed.
+   * For each peer that no longer belongs in this directory but could not be deleted, the reason why
+   * the last attempt failed.
    */
   private final Map<RemovedPeer, Throwable> deletionFailures = new LinkedHashMap<>();
 

@@ -67,9 +67,9 @@ import org.slf4j.event.Level;
  *
  * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
  * cannot simply ask that group: only the table records where the group runs, and after a shutdown
- * of all nodes the group is not running at all. So each node saves the table, starts from its saved
- * copy, and learns newer versions by gossip. The gossip also carries each node's description of
- * itself, its {@link NodeReport}.
+ * of all nodes the group is not running at all. So each node with a data directory saves the table,
+ * starts from its saved copy, and learns newer versions by gossip. The gossip also carries each
+ * node's description of itself, its {@link NodeReport}.
  *
  * <p>Like a Kubernetes controller, the actor compares the desired state with the actual state
  * instead of reacting to individual changes. Every 250 ms, and when new information arrives, {@link
@@ -522,8 +522,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    *   <li>If the table was loaded from disk, it may belong to another cluster. The {@linkplain
    *       #oldestStoringMember oldest storing member} of the node's Pekko Cluster must therefore
    *       report a table with the same id.
-   *   <li>The table must record this node as a member of the Pekko Cluster, or record its data
-   *       directory.
+   *   <li>The table must record this node as a member of the Pekko Cluster, or list its data
+   *       directory without marking it as lost (no longer expected to return).
    * </ul>
    *
    * The second condition prevents an entity from running in two Pekko Clusters. The Raft groups use
@@ -552,9 +552,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Returns the report of the oldest reachable cluster member that may have a data directory, or
-   * empty until that member has sent a report. That member's placement table is taken to be the
-   * table that this Pekko Cluster uses.
+   * Returns the report of the oldest reachable cluster member whose cluster roles allow it to have
+   * a data directory, or empty until that member has sent a report. That member's placement table
+   * is taken to be the table that this Pekko Cluster uses.
    */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()

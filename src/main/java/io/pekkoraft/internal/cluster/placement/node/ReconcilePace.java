@@ -13,8 +13,9 @@ package io.pekkoraft.internal.cluster.placement.node;
 final class ReconcilePace<I> {
   /**
    * The number of ticks without a change after which the actor starts to skip ticks, which amounts
-   * to 10 seconds. A change of the inputs may start a timeout. If that timeout is shorter than 10
-   * seconds, it expires before any tick is skipped, so the actor notices it on time.
+   * to 10 seconds. After a change of the inputs, the actor may have to wait for some time before it
+   * acts. A wait of less than 10 seconds ends before any tick is skipped, so the actor acts on
+   * time.
    */
   private static final int TICKS_UNTIL_STEADY = 40;
 

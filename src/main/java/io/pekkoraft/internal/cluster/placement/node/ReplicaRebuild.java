@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
  * uses this record after a loss-of-quorum recovery, for the surviving replica from which the group
  * continues.
  *
- * <p>The new group starts with a snapshot of all data in the replica and with an empty log, so
- * replicas that are added later receive that snapshot. The rebuild takes effect with a single write
- * to the replica's Raft journal, which stores its term, vote and log. If the rebuild is interrupted
- * before that write, it can be repeated.
+ * <p>The new group starts from a snapshot and with an empty log, so replicas that are added later
+ * cannot catch up from the log alone. The rebuild takes effect with a single write to the replica's
+ * Raft journal, which stores its term, vote and log. If the rebuild is interrupted before that
+ * write, it can be repeated.
  */
 record ReplicaRebuild(
     ActorSystem<?> system, String group, PeerId peer, PeerSettings settings, GroupId newGroup) {

@@ -26,7 +26,10 @@ final class DataDirLoad {
    */
   int replicas;
 
-  /** The number of moves from or to this data directory that are in progress or planned. */
+  /**
+   * The number of moves from or to this data directory that are in progress or planned. {@link
+   * MovePlanner#withLeaders} excludes some moves of groups that have no leader.
+   */
   int moves;
 
   DataDirLoad(int number, DataDir dataDir, boolean isPresent) {
@@ -40,8 +43,9 @@ final class DataDirLoad {
   }
 
   /**
-   * Compares this data directory with {@code other} by the number of replicas relative to capacity.
-   * Returns a positive number if this directory is fuller.
+   * Compares this data directory with {@code other} by the number of replicas relative to
+   * {@linkplain DataDir#capacity capacity}, which is the directory's weight in the distribution of
+   * replicas. Returns a positive number if this directory is fuller.
    */
   int compareLoad(DataDirLoad other) {
     return Long.compare(

@@ -19,9 +19,10 @@ import java.util.stream.Stream;
 
 /**
  * Plans leadership transfers, so that each data directory (the storage of one node) leads a number
- * of Raft groups that is proportional to its capacity. Elections alone can leave most leaders on a
- * few nodes, for example after a restart. The placement driver, the actor that moves replicas and
- * leaders between nodes, creates a new planner each time it plans.
+ * of Raft groups that is proportional to its capacity, which is a configured weight. Elections
+ * alone can leave most leaders on a few nodes, for example after a restart. The placement driver,
+ * the actor that moves replicas and leaders between nodes, creates a new planner each time it
+ * plans. The {@link PlacementTable} numbers the directories and lists their replicas.
  *
  * <p>Leadership can only be transferred to a directory that has a replica of the group, so the
  * planner may need a <em>chain</em> of transfers. For example, if A leads too many groups and C too
@@ -73,8 +74,8 @@ public final class LeaderPlanner {
     this.table = table;
     this.readyDataDirs = readyDataDirs;
     this.leaders = new TreeMap<>(leaders);
-    // Ignore the leaders of groups that are not in the table. The leaders come from the nodes'
-    // reports, which may be older or newer than the table.
+    // Ignore the leaders of groups that are not in the table. Each node reports which groups it
+    // leads, and that information may be older or newer than the table.
     this.leaders.keySet().removeIf(group -> !table.groups().containsKey(group));
     this.excludedGroups =
         table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));

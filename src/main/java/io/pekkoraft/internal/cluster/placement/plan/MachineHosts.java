@@ -9,12 +9,12 @@ import java.util.stream.Collectors;
 
 /**
  * Records which of the application's state machines ("machines") are initialized on which nodes.
- * The application initializes a machine by calling {@code ClusterRaft.init}, and the data directory
- * of that node is then a <em>host</em> of the machine. Only a host can run a replica of the
- * machine's Raft group, so {@link MachinePlanner} places replicas only on hosts. Immutable.
+ * The application initializes a machine on a node by calling {@code ClusterRaft.init}, and the data
+ * directory of that node is then a <em>host</em> of the machine. Only a host can run a replica of
+ * the machine's Raft group, so {@link MachinePlanner} places replicas only on hosts. Immutable.
  *
- * @param byDataDir the report of each data directory that is currently present (its node is
- *     reachable and reporting), by directory number
+ * @param byDataDir the report for each data directory whose node is reachable and allowed to run
+ *     replicas in it. The key is the number that the directory has in the {@code PlacementTable}
  */
 public record MachineHosts(Map<Integer, Report> byDataDir) {
   public static final MachineHosts NONE = new MachineHosts(Map.of());

@@ -15,9 +15,9 @@ import java.util.TreeSet;
 /**
  * Bootstraps machine groups and plans the moves of their replicas. A move adds, removes or
  * relocates one replica. A machine group is a Raft group that runs a state machine of the
- * application (its "machine") on cluster nodes that the library chooses. Its moves are planned
- * separately from the moves of the event store's groups, so that neither kind of move waits for the
- * other.
+ * application (its "machine") on cluster nodes that the library chooses. The moves of machine
+ * groups are planned separately from the moves of the event store's groups, so that neither kind of
+ * move waits for the other.
  *
  * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
  * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the
@@ -34,9 +34,9 @@ import java.util.TreeSet;
  * <em>forming</em> and has no data, so it is simply bootstrapped again if one of its nodes fails.
  *
  * @param table the placement table, which identifies each node's data directory by a number
- * @param present the numbers of the data directories whose nodes are reachable and reporting
- * @param leaders the number of the data directory that leads each group. Groups without a leader
- *     are omitted
+ * @param present the numbers of the data directories that a reachable node has opened
+ * @param leaders for each group, the number of the data directory that holds the leader's replica.
+ *     Groups without a leader are omitted
  */
 public record MachinePlanner(
     PlacementTable table, Set<Integer> present, MachineHosts hosts, Map<String, Integer> leaders) {

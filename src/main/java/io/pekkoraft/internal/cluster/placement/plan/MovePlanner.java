@@ -26,9 +26,10 @@ import java.util.function.Predicate;
  * MachinePlanner} create a new planner for each decision, and add the resulting moves to the {@link
  * PlacementTable}.
  *
- * <p>A directory is <em>present</em> while its node is reachable and reporting. It is <em>lost</em>
- * if it has been unreachable for so long that its replicas are re-created elsewhere, and
- * <em>draining</em> while it is being emptied so that its node can be removed.
+ * <p>A directory is <em>present</em> while its node is reachable and has recently reported its
+ * status. It is <em>lost</em> if its replicas are to be re-created elsewhere, for example because
+ * it has been unreachable for too long. It is <em>draining</em> while it is being emptied so that
+ * its node can be removed.
  *
  * <p>The planner looks for moves in this order: remove surplus replicas, replace replicas on lost
  * directories, empty draining directories, add missing replicas, spread each group over the
@@ -36,13 +37,13 @@ import java.util.function.Predicate;
  * directories of its group are present. The exception is the move of a replica off a lost
  * directory.
  *
- * <p>If the event store has only one event group (a Raft group that stores the journal's data), the
- * placement group (the Raft group that stores the placement table) <em>follows</em> that group to
- * the same directories. With the library's downing provider, nodes need the placement group's
- * quorum to renew their permission to stay in the Pekko Cluster. If the two groups were on
- * different nodes, the cluster would therefore depend on two different quorums. The nodes of the
- * event group could then lose their cluster membership because the nodes of the placement group
- * have failed.
+ * <p>If the event store (the replicated journal) has only one event group (a Raft group that stores
+ * the journal's data), the placement group (the Raft group that stores the placement table)
+ * <em>follows</em> that group to the same directories. With the library's downing provider, nodes
+ * need the placement group's quorum to renew their permission to stay in the Pekko Cluster. If the
+ * two groups were on different nodes, the cluster would therefore depend on two different quorums.
+ * The nodes of the event group could then lose their cluster membership because the nodes of the
+ * placement group have failed.
  */
 final class MovePlanner {
   /**
@@ -90,8 +91,8 @@ final class MovePlanner {
   /**
    * The moves that remove a replica from a data directory that is not lost, without adding a
    * replica elsewhere. Such a move stays in progress until the group's remaining replicas can form
-   * a quorum. If one of those replicas is on a lost directory, a second move may have to replace it
-   * first, so a removal must not prevent other moves of the same group.
+   * a quorum. If one of those replicas is on a lost directory, a second move may have to replace
+   * that replica first, so a removal must not prevent moves off lost directories.
    */
   private final Set<Move> removals = new HashSet<>();
 

@@ -44,14 +44,16 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *
    * @param dataDirs the data directories that are present, which means that their nodes are
    *     reachable and reporting
-   * @param away how long each directory that is not present has been away, by directory number
+   * @param away how long each directory that is not present has been away, by directory number. The
+   *     time stays at zero while another node can reach the directory, or while no {@linkplain
+   *     PlacementRules#isMajorityPresent majority is present}
    * @param departed the numbers of the directories that can be removed from the table once they are
    *     drained. A directory is listed if it is away and lost, if its node has left the cluster, or
    *     if its node has restarted since the directory was drained. In the last case, the restart
    *     puts the directory back into use: it is removed, and then added again as a new directory
    *     that can receive replicas
-   * @param leaders the number of the directory that leads each group. Groups without a leader are
-   *     omitted
+   * @param leaders the number of the directory that leads each group. Groups without a known leader
+   *     and the group that stores the table are omitted
    * @param machines the state machines that the application has initialized on the nodes of the
    *     present directories
    */
@@ -82,7 +84,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * @param dataDirs the initial data directories, of which there must be at least {@code replicas}
    * @param groups the number of event groups, which are the Raft groups that store the journal's
    *     data
-   * @param replicas the number of replicas of each group
+   * @param replicas the number of replicas of each event group. The placement group may get more
+   *     (see {@link PlacementTable#replicasOf})
    */
   public static PlacementTable firstTable(
       String id, List<DataDir> dataDirs, int groups, int replicas) {

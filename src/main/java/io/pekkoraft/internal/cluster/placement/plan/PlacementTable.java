@@ -42,7 +42,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param version a number that increases with each change. The first table of a new cluster has
  *     version 0 until the placement group has stored it. A table that a restore creates starts at 1
  * @param formatVersion the active version of the storage and network formats. No node writes or
- *     sends a newer format
+ *     sends a newer format, unless its release can no longer write this version
  * @param paused whether the moving of replicas and leaders is paused
  * @param replicas the number of replicas that each group should have. The value 0 leaves each group
  *     at its current size, and is used when the library runs in a single JVM without a cluster

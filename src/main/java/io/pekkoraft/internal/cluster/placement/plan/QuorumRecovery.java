@@ -36,9 +36,9 @@ import java.util.stream.Collectors;
  * @param statuses the statuses of the peers that responded, by group
  * @param outdated the statuses of the outdated replicas, by group. A replica is outdated if an
  *     earlier recovery did not choose it, and it is stopped but not yet deleted. Such replicas are
- *     listed only if they may be the last copies of the data, which is the case if the founding
- *     member of that earlier recovery was lost before the group had a second replica. These
- *     statuses contain only the last log position and whether the replica has lost data
+ *     listed only if the founding member of the group's previous recovery is lost, because they may
+ *     then be the last copies of the data. These statuses contain only the last log position and
+ *     whether the replica has lost data
  */
 public record QuorumRecovery(
     PlacementTable table,

@@ -49,7 +49,10 @@ public final class ClockBaseline {
    */
   private Optional<Baseline> current = Optional.empty();
 
-  /** The baseline before the last accepted jump, to which the clocks may still return. */
+  /**
+   * The baseline that was used before the last accepted jump. It is kept because the clocks may
+   * still return to it.
+   */
   private Optional<Baseline> previous = Optional.empty();
 
   /**

@@ -254,8 +254,7 @@ public final class ClusterClock implements Extension {
    * @param baselineMicros the baseline time, or the best estimate if the node has no baseline yet
    * @param baselineStart the baseline time at which the current baseline started, either when the
    *     nodes started or when the clocks jumped. Stored data can record this value to identify the
-   *     baseline under which it was written. Data from earlier baselines was really written before
-   *     this time, whatever its own timestamps show
+   *     baseline under which it was written
    * @param hasMajority whether a majority of the clocks agrees, so that there is a cluster time
    * @param isTrusted whether there is a cluster time and it matches the baseline time
    */
@@ -405,9 +404,8 @@ public final class ClusterClock implements Extension {
   /**
    * Sets the time sources, which are the nodes whose clocks count toward a majority.
    *
-   * @param others the names of the other storing nodes (nodes with a data directory), including
-   *     nodes that are down
-   * @param isSource whether this node is itself a storing node
+   * @param others the names of the other time sources, including those that are down
+   * @param isSource whether this node is itself a time source
    */
   public synchronized void setSources(Set<String> others, boolean isSource) {
     this.otherSources = Set.copyOf(others);

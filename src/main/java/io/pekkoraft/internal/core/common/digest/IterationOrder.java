@@ -72,11 +72,11 @@ final class IterationOrder {
   }
 
   /**
-   * Returns true if the container is a linked or sorted set or map. These are the only sets and
-   * maps whose order version 0.3.0 of this library checked. {@link
-   * ReadBackComparison#differenceOfState} still checks only these if the application has configured
-   * a Jackson serializer for its state instead of this library's CBOR serializer. Otherwise, an
-   * upgrade could break a working application.
+   * Returns true if the container is a linked or sorted set or map. Version 0.3.0 of this library
+   * did not check the order of other sets and maps. {@link ReadBackComparison#differenceOfState}
+   * keeps that behavior if the application has configured a Jackson serializer for its state
+   * instead of this library's CBOR serializer. A stricter check could break a working application
+   * when it upgrades the library.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

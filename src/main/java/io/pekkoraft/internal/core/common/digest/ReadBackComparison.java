@@ -98,11 +98,11 @@ public final class ReadBackComparison {
   private final boolean isOfMarker;
 
   /**
-   * The purpose of a comparison, which determines how strict it is. {@code REPORT} reports every
-   * difference that this class can detect, and is used by {@link #difference(Serializer, Object,
-   * Object)}. {@code STATE} decides whether the state of a state machine is rejected, and {@code
-   * ROW} does the same for a row of a view. {@link #differenceOfState} and {@link #differenceOfRow}
-   * describe which differences these two tolerate.
+   * The purpose of a comparison, which determines how strict it is. {@code REPORT} is the
+   * strictest, and is used by {@link #difference(Serializer, Object, Object)}. {@code STATE}
+   * decides whether the state of a state machine is rejected, and {@code ROW} does the same for a
+   * row of a view. {@link #differenceOfState} and {@link #differenceOfRow} describe which
+   * differences these two tolerate.
    *
    * <p>Version 0.3.0 of this library checked fewer properties of collections. If a state or a row
    * uses the application's own binding to a Jackson serializer instead of {@code CborSerializable},
@@ -393,9 +393,10 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Matches the elements for which {@code equals} found no copy with the remaining copies, by
-   * comparing their content. Such an element has either changed, or its class just does not
-   * override {@code equals}. Returns a description of the first element that has no match.
+   * Pairs the remaining elements with the remaining copies by comparing their content. These are
+   * the elements for which {@code equals} found no copy. Such an element has either changed, or its
+   * class just does not override {@code equals}. Returns a description of the first element that
+   * has no match.
    */
   private Optional<String> matchByContent(
       Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {

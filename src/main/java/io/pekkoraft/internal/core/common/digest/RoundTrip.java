@@ -56,10 +56,11 @@ public final class RoundTrip {
   private RoundTrip() {}
 
   /**
-   * Compares a value with the copy that was read from its serialized form.
+   * Compares a value with the copy that was read from its serialized form. Does nothing if the
+   * serializer is not one of Pekko's Jackson serializers.
    *
    * @param serializer the serializer of {@code written}
-   * @throws RoundTripException if the copy differs
+   * @throws RoundTripException if the comparison finds a difference
    */
   public static void requireSame(Serializer serializer, Object written, @Nullable Object read)
       throws RoundTripException {

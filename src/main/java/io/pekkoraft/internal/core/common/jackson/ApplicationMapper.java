@@ -37,8 +37,9 @@ final class ApplicationMapper {
   }
 
   /**
-   * Returns true if the application has configured how to read the type, with a custom
-   * deserializer, a creator or polymorphic type information.
+   * Returns true if the application has configured how to read the type, with a custom deserializer
+   * or polymorphic type information. For an abstract type that is not a collection or a map, a
+   * creator also counts.
    *
    * @param type a sealed type or a collection type of PCollections. For a type such as {@code
    *     String}, Jackson's built-in deserializer would count as a custom one

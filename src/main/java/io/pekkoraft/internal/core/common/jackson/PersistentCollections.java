@@ -108,8 +108,9 @@ final class PersistentCollections {
     }
 
     /**
-     * Builds a collection of this implementation that iterates in the same order as {@code
-     * content}, which is a map or a list.
+     * Builds a collection of this implementation from {@code content}, which is a map or a list.
+     * The result iterates in the order of {@code content}, except where the implementation imposes
+     * its own order by sorting or hashing.
      */
     @SuppressWarnings("unchecked") // The casts are safe, because the collections are empty.
     Object copyOf(Object content) {

@@ -26,9 +26,9 @@ import scala.util.control.NonFatal;
  * EmbeddedJournal}. It replies to a write directly from the thread that completes the write.
  *
  * <p>Pekko's {@code AsyncWriteJournal} would pass the result through a circuit breaker and a chain
- * of futures on the plugin's dispatcher. Before Pekko 1.2, it would also delay the reply until the
- * earlier writes of all actors have completed. This class therefore intercepts write requests, and
- * leaves all other requests to Pekko.
+ * of futures on the plugin's dispatcher. It would also delay the reply until the earlier writes of
+ * all actors have completed, which cannot be turned off before Pekko 1.2. This class therefore
+ * intercepts write requests, and leaves all other requests to Pekko.
  */
 public abstract class DirectJournal extends AsyncWriteJournal {
   /**

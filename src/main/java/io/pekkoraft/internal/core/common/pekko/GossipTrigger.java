@@ -40,7 +40,7 @@ public final class GossipTrigger {
   }
 
   /**
-   * Makes Pekko Cluster send this node's cluster state to one other member, which Pekko chooses.
+   * Makes Pekko Cluster gossip now, as if its gossip timer had fired. Pekko chooses the recipient.
    */
   public void gossip() {
     daemon.tell(message, ActorRef.noSender());

@@ -9,9 +9,10 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * An interceptor that logs an exception thrown by an actor, and lets the actor continue with its
- * next message. Pekko's {@code Behaviors.supervise} can do the same, but code that is compiled
- * against it does not link with Pekko 1.0.
+ * An interceptor that logs an exception that an actor throws while it handles a message, and lets
+ * the actor continue with its next message. Pekko's {@code Behaviors.supervise} can do the same,
+ * but a call of its {@code onFailure(Class, SupervisorStrategy)} that is compiled against a later
+ * version does not link with Pekko 1.0.
  */
 public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
   private final Function<RuntimeException, Behavior<M>> recovery;

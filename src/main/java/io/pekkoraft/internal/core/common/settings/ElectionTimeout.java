@@ -61,8 +61,8 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    *
    * @param initialWait the time for which even the first candidate waits
    * @param place the number of peers that become candidates before this peer
-   * @param current the election timeout in use, which is this timeout after any extension on a busy
-   *     machine
+   * @param current the election timeout in use, which is this timeout after any extension, such as
+   *     on a busy machine
    */
   public Duration staggeredDelay(
       Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {

@@ -35,8 +35,8 @@ import java.util.function.BiFunction;
  *     event store never send them
  * @param maxWriteBytes the maximum size of the entries in one write to the journal in which a peer
  *     stores its Raft log. A batch of entries that exceeds this size is written on its own
- * @param snapshotMinEntries the minimum number of entries between two snapshots, unless {@code
- *     snapshots.max-entries} is lower
+ * @param snapshotMinEntries the usual minimum number of entries between two snapshots, unless
+ *     {@code snapshots.max-entries} is lower. {@link SnapshotPolicy} describes the exceptions
  * @param snapshotMaxBytes the total size of the applied entries after which a peer takes a
  *     snapshot. {@link SnapshotPolicy} raises this threshold for a large state
  * @param snapshotRetryAfter the maximum time that a peer waits before it retries a failed snapshot
@@ -66,8 +66,8 @@ import java.util.function.BiFunction;
  * @param roundTripMaxBytes the maximum size of a state that a peer serializes and reads back in
  *     memory, to find out before the next snapshot whether the state can be restored. Zero disables
  *     the check
- * @param maxTimeoutExtension the maximum factor by which the election timeout is extended on a busy
- *     machine
+ * @param maxTimeoutExtension the maximum factor by which the election timeout is extended when an
+ *     overloaded host delays messages or timers
  * @param restartBackoff the delay before a failed peer is restarted, or before applying an entry is
  *     retried
  * @param node the limits that apply to a whole actor system

@@ -21,7 +21,8 @@ public enum LogSize {
 
   /**
    * The maximum size of the log in memory. It also determines how far a follower can lag before its
-   * entries must be read from the leader's disk.
+   * entries must be read from the leader's disk. With {@code auto}, a peer outside the event store
+   * raises this limit if its snapshot is large.
    */
   MAX("snapshots.max-log-size", 128L << 20, 2L << 30);
 

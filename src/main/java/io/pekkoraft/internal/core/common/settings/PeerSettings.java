@@ -173,9 +173,9 @@ public record PeerSettings(
     }
 
     /**
-     * Returns the lease duration, or zero if leases are disabled. After each message from its
-     * leader, a follower promises not to elect another leader for this duration, measured by the
-     * follower's clock.
+     * Returns the lease duration, or zero if leases are disabled. After each {@code AppendEntries}
+     * request from its leader, a follower promises not to elect another leader for this duration,
+     * measured by the follower's clock.
      */
     public Duration leaseDuration(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
@@ -257,8 +257,9 @@ public record PeerSettings(
    * Timeouts of clients.
    *
    * @param timeout how long a request of a {@code RaftGroup} or a {@code RaftClient} may take
-   * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
-   *     {@code RaftGroup} has spawned its peers and before it has found its first leader
+   * @param startTimeout the extra time that a newly started {@code RaftGroup} has to find its first
+   *     leader. Until that leader is known, the remainder of this time is added to the {@code
+   *     timeout} of each request
    * @param resendAfter how long a {@code RaftClient} waits for a reply before it resends a request,
    *     and how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while it
    *     searches for the leader. It is 1 second, and only tests can change it

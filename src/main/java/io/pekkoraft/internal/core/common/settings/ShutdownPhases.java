@@ -11,19 +11,20 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Only Pekko's predefined phases are used. Adding a phase would require changing one of Pekko's
  * configuration lists, and the application or the order of the class path could undo that change.
  *
- * @param lastUpload the phase for the node's final upload of recent writes to the archive (the
- *     cluster's continuous backup). In this phase, the application has stopped, but the node's
- *     peers have not withdrawn yet. The value is empty if the peers withdraw at the start of the
- *     shutdown
+ * @param lastUpload the phase in which, if the whole cluster is shutting down, the nodes wait until
+ *     their recent writes have been uploaded to the archive (the cluster's continuous backup). In
+ *     this phase, the application has stopped, but the node's peers have not withdrawn yet. The
+ *     value is empty if the peers withdraw at the start of the shutdown
  */
 public record ShutdownPhases(
     Optional<String> lastUpload, String transferLeadership, String announceLeaving) {
 
   /**
    * Returns the phases for an actor system. By default, the peers withdraw at the start of the
-   * shutdown. If they serve the replicated journal or a cluster, they withdraw near the end
-   * instead, because sharded entities and singletons may persist events, send commands and hold
-   * Pekko Coordination leases until the phase {@code cluster-exiting} has completed.
+   * shutdown. If the application includes the library's configuration for the replicated journal or
+   * for Pekko Cluster, they withdraw near the end instead, because sharded entities and singletons
+   * may persist events, send commands and hold Pekko Coordination leases until the phase {@code
+   * cluster-exiting} has completed.
    */
   public static ShutdownPhases of(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -29,7 +29,8 @@ import java.util.function.DoubleSupplier;
  *     its node use too much memory
  * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay on disk
  *     while another peer is missing them, so that the other peer can catch up without the snapshot;
- *     at least 0
+ *     at least 0. A leader may keep more for a follower that is catching up from an earlier
+ *     snapshot
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final long SMALL_SNAPSHOT_BYTES = 1 << 20;
@@ -150,10 +151,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
 
   /**
    * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because the
-   * pending timers are large. If they exceed 1 MiB, the snapshot waits until the applied entries
-   * reach 8 times their size, multiplied by the peer's {@link #intervalFactor}. A pending timer is
-   * a command that the state machine has scheduled for later, and each snapshot contains all of
-   * them. The caller ignores the result if the peer has to free memory.
+   * pending timers are large. A pending timer is a command that the state machine has scheduled for
+   * later, and each snapshot contains all pending timers. If the timers exceed 1 MiB, the snapshot
+   * waits until the applied entries reach 8 times the size of the timers, multiplied by the peer's
+   * {@link #intervalFactor}. The caller ignores the result if the peer has to free memory.
    *
    * <p>Without the postponement, the peers of a busy group would write all timers again and again.
    * Writing 100 000 timers takes about 50 ms of processor time.

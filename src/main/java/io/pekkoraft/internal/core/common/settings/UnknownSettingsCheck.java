@@ -28,8 +28,9 @@ public final class UnknownSettingsCheck {
               .getConfig(ROOT));
 
   /**
-   * Valid keys that {@code reference.conf} does not list. {@link #isSetting} also accepts the
-   * limits for tests and Pekko's common settings of a journal plugin.
+   * Valid keys that {@code reference.conf} does not list. {@link #isSetting} also accepts the keys
+   * with which tests override the {@link InternalLimits}, and Pekko's common settings of a journal
+   * plugin in the section {@code local-journal}.
    */
   private static final Pattern UNLISTED =
       Pattern.compile(

@@ -11,10 +11,10 @@ import java.util.function.Function;
  * and uploading to the backup archive.
  *
  * <p>Such work spends most of its time waiting for other nodes or for a rate limit. On a dedicated
- * thread it would need locks for its status, and it could not run in the single-threaded simulator.
- * A job therefore never waits: each step does what is possible now, and returns a {@link Next} that
- * says when the next step is due. A {@link JobActor} runs the steps and owns the job's fields,
- * whereas a unit test simply calls {@link #step}.
+ * thread it would need locks for its status, and it could not run in the tests that simulate a
+ * cluster on a single thread. A job therefore never waits: each step does what is possible now, and
+ * returns a {@link Next} that says when the next step is due. A {@link JobActor} runs the steps and
+ * owns the job's fields, whereas a unit test simply calls {@link #step}.
  *
  * <p>For example, suppose that a job is in a state in which it waits for a backup to end. Its step
  * checks whether the backup is still running. If it is, the step returns {@link Next#after} with a

@@ -45,7 +45,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   /**
    * True if callbacks that were queued when the backlog check was scheduled are still waiting. In
-   * that case the check starts an additional task.
+   * that case the check may start an additional task.
    */
   private volatile boolean hasBacklog;
 

@@ -10,13 +10,13 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.Call;
  *
  * <p>The current release accepts a negative delay in {@code Effect.thenStartTimer}, with which a
  * handler schedules a later command. In 0.3.0, that method threw an exception for such a delay, and
- * the caller was informed that its command had no effect. The command is still in the log. If the
+ * the client was informed that its command had no effect. The command is still in the log. If the
  * replay accepted the delay, the command would take effect after all.
  *
- * <p>The method itself must throw again, because a handler may catch the exception and return a
- * different {@code Effect}. Checking the delay after the handler has returned would not reproduce
- * that outcome. {@code thenStartTimer} has no access to the command's context, so the flag is
- * stored in a thread-local variable.
+ * <p>{@code thenStartTimer} itself must throw again, because a handler may catch the exception and
+ * return a different {@code Effect}. Checking the delay after the handler has returned would not
+ * reproduce that outcome. The method has no access to the command's context, so a thread-local
+ * variable tells it which rules apply.
  */
 public final class LegacyRules {
   private static final ThreadLocal<Boolean> IN_EFFECT = new ThreadLocal<>();

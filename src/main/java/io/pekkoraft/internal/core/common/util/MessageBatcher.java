@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends messages to a local actor in batches, which saves the cost of a mailbox operation for each
  * message. No message waits for a batch to fill: a batch is sent as soon as it has its first
- * message, and it accepts further messages until the actor calls {@link Batch#take}. Batches
- * therefore grow only while the actor is busy.
+ * message, and it accepts further messages until it is full or the actor calls {@link Batch#take}.
+ * Batches therefore grow only while the actor is busy.
  *
  * <p>This class is thread-safe and lock-free. Messages that are sent through the batcher keep their
  * order. However, such a message may overtake messages that were sent to the actor directly. If

@@ -1,8 +1,9 @@
 package io.pekkoraft.internal.core.common.util;
 
 /**
- * Validates names that are also used as directory names. A valid name consists of ASCII letters,
- * digits, dots, hyphens and underscores, and is neither {@code .} nor {@code ..}.
+ * Validates names, such as peer ids and group names. A valid name consists of ASCII letters,
+ * digits, dots, hyphens and underscores, and is neither {@code .} nor {@code ..}. It can therefore
+ * be used as a directory name.
  *
  * @param subject the start of the error message, such as {@code A group name}
  * @param maxLength the maximum length, in characters

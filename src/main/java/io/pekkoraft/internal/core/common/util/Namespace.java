@@ -17,8 +17,8 @@ public record Namespace(String name) {
 
   /**
    * The reserved namespace in which the migration tool, which imports data from another journal,
-   * records which imports have not finished. It stores one durable state for each namespace that is
-   * being imported. {@link #named} rejects this name, so applications cannot use it.
+   * stores one durable state for each import that has not finished. {@link #named} rejects this
+   * name, so applications cannot use it.
    */
   public static final Namespace MIGRATION_MARKS = new Namespace("pekko-raft-migration");
 

@@ -38,8 +38,8 @@ public enum OptionalDependency {
    *
    * @param artifact the Maven group id and artifact id of the dependency, and its version if that
    *     matters
-   * @param classNames the names of classes that can be loaded only if the dependency and its
-   *     transitive dependencies are present
+   * @param classNames the names of the classes that must all be loadable for the dependency to
+   *     count as present
    */
   OptionalDependency(String artifact, String... classNames) {
     this.artifact = artifact;

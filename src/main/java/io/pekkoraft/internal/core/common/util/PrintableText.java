@@ -38,8 +38,9 @@ public final class PrintableText {
   }
 
   /**
-   * Returns the text as one line. Control characters, line separators, bidirectional controls and
-   * unpaired surrogates are replaced with Java escape sequences.
+   * Returns the text as one line. Control characters, line separators, unpaired surrogates and the
+   * characters for bidirectional embeddings, overrides and isolates are replaced with Java escape
+   * sequences.
    */
   public static String line(String text) {
     return escape(text, false);

@@ -10,9 +10,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * The monotonic clock, the wall clock and the timeout facility of the machine on which an actor
  * system runs.
  *
- * <p>Code that can run in the simulator uses this interface instead of the JDK's clocks, so that
- * the random seed determines a simulation run completely. The same code then also follows Pekko's
- * {@code ManualTime} in tests. Implementations are thread-safe.
+ * <p>The test kit's simulator runs nodes on simulated machines with virtual time. Code that can run
+ * there uses this interface instead of the JDK's clocks, so that a simulation is repeatable. The
+ * same code then also follows Pekko's {@code ManualTime} in tests. Implementations are thread-safe.
  */
 public interface SystemClock {
   SystemClock JDK = new SystemClock() {};

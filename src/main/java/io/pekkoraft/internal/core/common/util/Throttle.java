@@ -6,10 +6,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Limits bulk reads to a number of bytes per second. The caller reports the size of each read, and
- * the throttle pauses the caller as long as necessary. Replica copies, backups, the archive (the
- * continuous backup) and the scrub (the background verification of stored data) each have their own
- * throttle. This class is thread-safe.
+ * Limits bulk reads, such as those of a backup, to a number of bytes per second. The caller reports
+ * the size of each read, and the throttle pauses the caller as long as necessary. This class is
+ * thread-safe.
  */
 public final class Throttle implements IntConsumer {
   /**

@@ -32,7 +32,7 @@ final class ClientSession {
   private boolean answeredSinceKeepAlive;
   private boolean keepAliveInFlight;
 
-  /** True if a session has been opened and no command has been answered since then. */
+  /** True if a session has been opened and no command has succeeded since then. */
   private boolean isUnused;
 
   ClientSession(ClientSetup setup, RequestRetrier requests) {
@@ -101,7 +101,7 @@ final class ClientSession {
   }
 
   /**
-   * Records that a peer has answered a command of the given session. The command has also kept that
+   * Records that a command of the given session has succeeded. The command has also kept that
    * session alive, so the next keep-alive can be skipped.
    */
   void commandAnswered(CommandSequence commandSequence) {
@@ -124,8 +124,9 @@ final class ClientSession {
   }
 
   /**
-   * Sends a keep-alive for the open session, unless a keep-alive is in flight, or the session was
-   * opened or a command was answered since the previous call. Called periodically.
+   * Sends a keep-alive for the open session, unless a keep-alive is in flight. Also sends nothing
+   * if the session was opened, or one of its commands succeeded, since the previous call. Called
+   * periodically.
    */
   void keepAlive() {
     if (!answeredSinceKeepAlive && !keepAliveInFlight) {

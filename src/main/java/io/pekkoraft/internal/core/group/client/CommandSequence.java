@@ -91,9 +91,9 @@ final class CommandSequence {
   }
 
   /**
-   * Lets the retrier send and retry the oldest unanswered command, and sends as many of the
-   * following commands behind it as the window allows. Each command starts as a <em>held</em>
-   * request, which the retrier does not send on its own, and is released when it becomes the
+   * Lets the retrier send and retry the oldest unanswered command, and sends as many later commands
+   * to the same leader as the window allows. Each command starts as a <em>held</em> request, which
+   * the retrier does not send on its own. A command is released to the retrier when it becomes the
    * oldest.
    */
   void sendDue() {

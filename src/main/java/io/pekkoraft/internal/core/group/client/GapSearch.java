@@ -34,7 +34,7 @@ final class GapSearch {
     this.unasked = new TreeSet<>(peers);
   }
 
-  /** Returns the error with which the subscription fails if the search is unsuccessful. */
+  /** Returns the error with which the subscription fails if the search times out. */
   SubscriptionFailed reason() {
     return reason;
   }

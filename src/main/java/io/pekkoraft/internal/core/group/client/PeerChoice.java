@@ -83,8 +83,8 @@ final class PeerChoice {
   }
 
   /**
-   * Returns the peer that probably leads, or empty if no leader is known or a request to the leader
-   * has failed.
+   * Returns the peer that probably leads, or empty if no leader is known. After a request to the
+   * leader has failed, the result is empty until a reply names a leader again.
    */
   Optional<PeerId> leader() {
     return leader;

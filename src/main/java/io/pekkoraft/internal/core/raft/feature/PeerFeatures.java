@@ -101,13 +101,12 @@ public final class PeerFeatures {
   }
 
   /**
-   * The features of a leader.
+   * The features of a leader. Two of them are also provided separately, because their state appears
+   * in the peer's status.
    *
    * @param all all features combined, which the leader role calls
-   * @param digests the feature that compares the peers' states, which the leader needs to report
-   *     its status
-   * @param fullDisks the feature that handles nearly full disks, which the leader needs to report
-   *     its status
+   * @param digests the feature that compares the peers' states
+   * @param fullDisks the feature that handles nearly full disks
    */
   public record LeaderFeatures(PeerFeature all, LeaderDigests digests, FullDisks fullDisks) {}
 

@@ -58,12 +58,12 @@ public final class FollowerReads {
   }
 
   /**
-   * Returns whether this follower may serve the read with a read index from its leader. The levels
-   * {@code Linearizable} and {@code Lease} are excluded, because they are defined as reads that the
-   * leader answers. A client that wants the same guarantee from a follower uses the level {@code
-   * Follower}.
+   * Returns whether this follower may serve the read with a read index from its leader. The
+   * consistency levels {@code Linearizable} and {@code Lease} are excluded, because they are
+   * defined as reads that the leader answers. A client that wants the same guarantee from a
+   * follower uses the level {@code Follower}.
    *
-   * <p>The follower serves no reads here while the group knows it under a different incarnation
+   * <p>The result is also false while the group knows this follower under a different incarnation
    * (the random id that a peer chooses when it starts with an empty disk), for example because the
    * follower has lost its disk.
    */
@@ -107,9 +107,10 @@ public final class FollowerReads {
 
   /**
    * Requests a read index periodically, even if no read is waiting. If the peer later loses its
-   * leader, it then knows how old its state is, and can still answer reads that accept a stale
-   * state. Peers of the event store (this library's replicated Pekko Persistence journal), which
-   * keep their data on disk, skip these requests, because the event store has no stale reads.
+   * leader, it then knows how old its state is, and can still answer reads with the consistency
+   * level {@code Stale}. Peers of the event store (this library's replicated Pekko Persistence
+   * journal), which keep their data on disk, skip these requests, because the event store does not
+   * use that level.
    */
   private void refresh(AppendEntries message) {
     var interval = context.settings().limits().readIndexRefresh();

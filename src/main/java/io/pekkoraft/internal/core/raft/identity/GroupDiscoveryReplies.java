@@ -15,11 +15,14 @@ import java.util.Optional;
  * group sends {@link DiscoverGroup} to find out whether its group exists (see {@link
  * GroupFormation}), and {@link SenderCheck} passes these requests to this class.
  *
- * <p>A founding member (one of the group's initial peers) that has not been removed, or a peer that
- * the leader is adding, receives {@code GroupDiscovered} and then joins the group. An
- * <em>incarnation</em> is a random number that a peer chooses when it starts with an empty disk. A
- * sender that the group knows under another incarnation has lost or changed its disk, and receives
- * {@code IncarnationMismatch}. Any other sender that is not a member receives {@code OtherGroup}.
+ * <p>An <em>incarnation</em> is a random number that a peer chooses when it starts with an empty
+ * disk. A founding member (one of the group's initial peers) receives {@code GroupDiscovered} if
+ * both the initial and the current configuration record its incarnation. The leader also sends this
+ * reply to a learner and to a peer that it is adding. The receiver then joins the group.
+ *
+ * <p>A sender that the group knows under another incarnation has lost or changed its disk, and
+ * receives {@code IncarnationMismatch}. Any other sender that is not a member receives {@code
+ * OtherGroup}.
  */
 record GroupDiscoveryReplies(
     PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {

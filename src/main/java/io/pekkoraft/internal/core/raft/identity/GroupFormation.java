@@ -220,8 +220,8 @@ public final class GroupFormation {
    * <p>Normally these are all other founding members. However, a member that the placement driver
    * is moving to another node may never answer. The move is a membership change, so it can complete
    * only after the group exists. After {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer
-   * therefore stops waiting for such a member, provided that the remaining founding members are a
-   * quorum.
+   * therefore stops waiting for such a member, provided that the member is not known to belong to a
+   * group and that the remaining founding members are a quorum.
    *
    * <p>This cannot lead to two working groups. The members that are no longer awaited are still
    * voters in the initial configuration. If they bootstrapped a second group, both groups would
@@ -385,7 +385,7 @@ public final class GroupFormation {
   /**
    * Handles a message from a peer that already belongs to a group. If the message reports that the
    * group knows this peer under another incarnation, this peer stores the mismatch and stops acting
-   * as a founding member.
+   * as a founding member. A report from a group that was deleted on this node is ignored.
    */
   private void onMemberMessage(PeerEnvelope envelope) {
     var message = envelope.message();

@@ -25,8 +25,8 @@ public interface KnownPeers {
   boolean checkIncarnation(Reply reply);
 
   /**
-   * Called when a message arrives from a peer whose incarnation differs from the incarnation that
-   * the group has recorded for it.
+   * Called when a reply or a discovery request arrives from a peer whose incarnation differs from
+   * the incarnation that the group has recorded for it.
    */
   default void onOtherIncarnation(PeerId from) {}
 

@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * misconfiguration. Either the other peer belongs to a different group with the same name, or it is
  * waiting to bootstrap a new group with this peer, although this peer already belongs to a group.
  * {@link SenderCheck} passes the messages of such peers to this class, which reports the conflict
- * in events and in the peer's status.
+ * in the peer's status and, in the first case, as a {@link RaftEvent}.
  *
  * <p>For example, a node may be started with a data directory (the directory in which the node
  * stores the data of its peers) that is left over from a single-node test. Its peer is then the

@@ -19,10 +19,10 @@ import org.slf4j.event.Level;
  *
  * <p>The Raft paper assumes that each peer keeps its disk and hears only from its own group. In
  * practice, a node may be started with an empty or a wrong data directory (the directory in which
- * the node stores the data of its peers). Such a peer has forgotten its votes and entries, so its
- * replies must not count (thesis §3.8). To detect this, every message carries the id of the
- * sender's group, and replies carry the sender's <em>incarnation</em>, a random number that a peer
- * chooses when it starts with an empty disk.
+ * the node stores the data of its peers). The node's peer has then forgotten its votes and entries,
+ * so its replies must not count (thesis §3.8). To detect this, every message carries the id of the
+ * sender's group. Replies to vote and append requests, among others, also carry the sender's
+ * <em>incarnation</em>, a random number that a peer chooses when it starts with an empty disk.
  *
  * <p>This class also answers the discovery requests with which peers that do not belong to a group
  * yet search for their group; see {@link GroupFormation}.

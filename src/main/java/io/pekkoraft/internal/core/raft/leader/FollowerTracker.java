@@ -188,9 +188,9 @@ public final class FollowerTracker {
   /**
    * Returns the current time, against which the silence of followers is measured.
    *
-   * <p>In tests that use {@code ManualTime}, this method also marks every running follower as heard
-   * now. Such a test advances the clock in jumps, and a running follower would have answered during
-   * a jump.
+   * <p>In tests that use {@code ManualTime}, this method also marks every follower that is running
+   * and not isolated from the leader as heard now. Such a test advances the clock in jumps, and the
+   * follower would have answered during a jump.
    */
   private long silenceJudgedAt() {
     var now = leaderContact.clock().now();

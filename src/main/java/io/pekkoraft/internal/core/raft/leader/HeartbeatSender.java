@@ -22,9 +22,9 @@ import java.util.TreeSet;
  * round prove that this peer was still the leader when the round started (thesis §6.2, §6.4).
  *
  * <p>The leader's timer calls {@link #sendPeriodic}, which sends the <em>regular</em> heartbeat of
- * each interval. The other methods send additional heartbeats: to confirm reads, to bypass large
- * entries on a slow link, and to stay on time when the timer's message is delayed in a full
- * mailbox.
+ * each interval. The other methods send additional heartbeats, for example to confirm reads, to
+ * bypass large entries on a slow link, or to stay on time when the timer's message is delayed in a
+ * full mailbox.
  *
  * <p>A busy leader may <em>defer</em> its slowest followers, which then receive new entries only
  * with the next heartbeat, so that they write fewer and larger batches (see {@link QuorumFirst}).
@@ -192,9 +192,10 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Returns whether a heartbeat interval has passed without a heartbeat. A busy leader that defers
-   * followers (see {@link QuorumFirst}) waits half an interval longer for its timer, because each
-   * heartbeat causes a disk write on the deferred followers.
+   * Returns whether a heartbeat interval has passed without a call of {@link #sendPeriodic} or
+   * {@link #sendImmediately}. A busy leader that may defer followers (see {@link QuorumFirst})
+   * waits half an interval longer for its timer, because each heartbeat causes a disk write on the
+   * deferred followers.
    */
   private boolean isOverdue() {
     var interval = context.settings().heartbeatInterval().toNanos();

@@ -158,8 +158,8 @@ public final class LeaderCommands {
   }
 
   /**
-   * Fails all pending commands with {@code OutcomeUnknown}. Called when this peer stops leading,
-   * because the next leader may or may not commit the commands.
+   * Fails all pending commands with {@code OutcomeUnknown}, because the next leader may or may not
+   * commit them. Called when this peer stops leading.
    */
   public void abandon() {
     decoded.clear();

@@ -100,9 +100,9 @@ public final class LeaderReads {
 
   /**
    * Returns whether the leader should call {@link HeartbeatSender#sendIfOverdue} before it handles
-   * a read. That call keeps heartbeats on time when many reads delay the timer's message in the
-   * mailbox. The call costs more than queuing a read for the next round, so the leader omits the
-   * call for most linearizable reads.
+   * a read. That call keeps heartbeats on time when many reads in the mailbox delay the heartbeat
+   * timer's message. The call costs more than queuing a read for the next round, so the leader
+   * omits the call for most linearizable reads.
    */
   public boolean needsHeartbeatCheck(ReadConsistency consistency) {
     return !(consistency instanceof ReadConsistency.Linearizable)
@@ -179,8 +179,9 @@ public final class LeaderReads {
   }
 
   /**
-   * Starts a heartbeat round if reads are waiting for one and the limit of rounds in flight allows
-   * it.
+   * Starts a heartbeat round if reads are waiting for one. While an earlier round for reads is
+   * unconfirmed, this happens only if many reads are waiting and the limit of rounds in flight
+   * allows it (see {@link ReadIndex#needsRound}).
    */
   public void beginRound() {
     if (reads.needsRound()) {
@@ -206,7 +207,7 @@ public final class LeaderReads {
 
   /**
    * Answers the reads whose heartbeat round a quorum has confirmed and whose read index is applied.
-   * Then starts the next round if more reads are waiting.
+   * Then starts the next round if one is due (see {@link #beginRound}).
    */
   public void answer() {
     reads.confirmed(rounds.confirmed(), state.log().committed().max(firstOwnIndex));

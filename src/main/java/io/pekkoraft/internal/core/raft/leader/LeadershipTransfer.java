@@ -193,8 +193,8 @@ public final class LeadershipTransfer {
   /**
    * Sends {@code TimeoutNow} to the transfer target once the target has the whole log. The leader
    * also waits until it has applied all entries, so that its clients receive their results. A
-   * leader that cannot apply an entry skips this wait, because its clients have already received an
-   * error.
+   * leader that cannot apply an entry waits only for the target, because its clients have already
+   * received an error.
    */
   public void transferIfReady() {
     var pending = currentTransfer.orElse(null);

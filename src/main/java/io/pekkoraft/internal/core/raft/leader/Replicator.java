@@ -36,8 +36,8 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
  * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
  * no longer in memory receives entries that are read from the journal, or a snapshot ({@link
  * FollowerCatchUp}). Second, the busy leader of a group of the event store (this library's
- * replicated storage for persistent actors) may <em>defer</em> its slowest followers: they receive
- * new entries only with the next heartbeat, and so write fewer and larger batches ({@link
+ * replicated storage for persistent actors) may <em>defer</em> its slowest followers: they normally
+ * receive new entries only with the next heartbeat, and so write fewer and larger batches ({@link
  * QuorumFirst}). Deferring only delays messages, so it does not affect safety.
  */
 public final class Replicator {
@@ -217,9 +217,9 @@ public final class Replicator {
 
   /**
    * Updates which followers {@link QuorumFirst} defers, when the leader commits {@code index}. A
-   * voter that has not stored the entry at {@code index} yet is deferred, so it receives new
-   * entries only with the next heartbeat. All other followers receive new entries at once. Does
-   * nothing unless deferring is enabled and the leader is busy.
+   * voter that has not stored the entry at {@code index} yet is deferred, so it normally receives
+   * new entries only with the next heartbeat. All other followers receive new entries at once. Does
+   * nothing unless deferring is enabled and the leader is busy (see {@link QuorumFirst#isActive}).
    */
   public void updateDeferredFollowers(LogIndex index) {
     if (quorumFirst.isActive()) {

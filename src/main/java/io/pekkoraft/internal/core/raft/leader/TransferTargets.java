@@ -53,9 +53,9 @@ public final class TransferTargets {
    * no feature {@linkplain #whyUnfit objects}, or empty if there is no such voter.
    *
    * <p>In order of importance, a voter ranks higher if it has answered recently, has not had its
-   * replication paused because its disk is full, is not receiving a snapshot, is not {@linkplain
-   * PeerFeature#avoidsAsLeader avoided} by a feature, has a higher match index, and has answered a
-   * more recent heartbeat.
+   * replication paused because its disk is nearly full, is not receiving a snapshot, is not
+   * {@linkplain PeerFeature#avoidsAsLeader avoided} by a feature, has a higher match index, and has
+   * answered a more recent heartbeat.
    */
   public Optional<PeerId> best(Predicate<PeerId> eligible) {
     return followers.all().keySet().stream()

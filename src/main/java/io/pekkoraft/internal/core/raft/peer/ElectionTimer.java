@@ -30,7 +30,9 @@ public final class ElectionTimer {
    * Creates a timer that is not running yet.
    *
    * @param range supplies the range from which each timeout is drawn
-   * @param rank supplies the number of voters with a higher leader priority than this peer
+   * @param rank supplies the number of voters with a higher leader priority than this peer. The
+   *     priorities (the setting {@code leadership.priorities}) state which peers are preferred as
+   *     leaders
    */
   ElectionTimer(
       ElectionAlarm alarm,
@@ -69,9 +71,10 @@ public final class ElectionTimer {
   /**
    * Handles the message {@code CheckElectionTimer}, and returns whether the timer has expired.
    *
-   * @return false if the timer was restarted or canceled after the message was sent. Also false for
-   *     the first message after the deadline, because a message from the leader may be waiting
-   *     behind it in the mailbox. {@code CheckElectionTimer} is then sent again
+   * @return false if the timer is not running, or if a restart has moved its deadline into the
+   *     future. Also false for the first message after the deadline, because a message from the
+   *     leader may be waiting behind it in the mailbox. {@code CheckElectionTimer} is then sent
+   *     again
    */
   public boolean hasExpired() {
     return alarm.onTimerMessage();

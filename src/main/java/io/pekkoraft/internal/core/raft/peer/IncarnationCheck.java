@@ -30,8 +30,9 @@ final class IncarnationCheck {
   private LogIndex reportedVersion = LogIndex.ZERO;
 
   /**
-   * The position of the uncommitted configuration entry that this peer was using when it accepted a
-   * report from the current leader; empty if no report was accepted for that reason.
+   * The position of the configuration entry that this peer was using when it accepted a report
+   * because the current leader may overwrite that entry; empty if no report was accepted for that
+   * reason.
    */
   private Optional<LogPosition> replaceableConfiguration = Optional.empty();
 

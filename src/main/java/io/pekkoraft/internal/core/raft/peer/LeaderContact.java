@@ -90,8 +90,8 @@ public final class LeaderContact {
   /**
    * Records a message from a leader of an older term. If that leader is the last one that this peer
    * has heard from, the time since its previous message is recorded as a delay. No delay is
-   * recorded if even the maximum extension of the election timeout would not cover that time. Such
-   * a long silence suggests that the leader was disconnected rather than slow.
+   * recorded if the minimum election timeout cannot be extended to twice that time. Such a long
+   * silence suggests that the leader was disconnected rather than slow.
    */
   public void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -104,9 +104,9 @@ public final class LeaderContact {
 
   /**
    * Records, on a leader, that a follower has answered again after it was silent for {@code
-   * silence}. The silence is recorded as a delay if the election timeout covers it or can be
-   * extended to cover it. A longer silence suggests that the follower was disconnected rather than
-   * slow.
+   * silence}. The silence is recorded as a delay if it is within the current maximum election
+   * timeout, or if the minimum election timeout can be extended to twice the silence. A longer
+   * silence suggests that the follower was disconnected rather than slow.
    */
   public void followerAnswered(Duration silence) {
     if (settings.electionTimeout().canExtendFor(silence)

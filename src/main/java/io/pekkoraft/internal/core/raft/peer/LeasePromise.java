@@ -14,11 +14,12 @@ import java.util.function.LongSupplier;
  * request never shortens the promise.
  *
  * <p>A restarted peer does not know when its last promise expires, because the monotonic clock does
- * not survive a restart. The journal therefore stores the duration of the longest promise that may
+ * not survive a restart. The peer therefore persists the duration of the longest promise that may
  * still be valid. After a restart, the peer is bound for that whole duration again.
  *
  * <p>The promise is measured in real time, like the leader's lease. The election timeout, in
- * contrast, uses a {@code MailboxClock}, which stops while the peer is busy or paused.
+ * contrast, uses a {@code MailboxClock}, which stops while the peer's actor is stalled, for example
+ * by a garbage collection.
  */
 public final class LeasePromise {
   private final PeerState state;
@@ -41,8 +42,8 @@ public final class LeasePromise {
 
   /**
    * Extends the promise so that it lasts at least {@code nanos} nanoseconds from now. The duration
-   * is stored in the journal if it is longer than the stored duration. A shorter duration is stored
-   * only if no earlier promise lasts beyond this one.
+   * is persisted if it is longer than the stored duration. A shorter duration is persisted only if
+   * no earlier promise lasts beyond this one.
    */
   public void give(long nanos) {
     var now = nanoTime.getAsLong();

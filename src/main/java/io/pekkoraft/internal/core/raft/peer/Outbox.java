@@ -29,9 +29,9 @@ public final class Outbox {
     /**
      * Returns whether {@code later} makes this message redundant, so that only {@code later} has to
      * be sent. Both messages must be {@code AppendAccepted}, or both {@code AppendRejected}, for
-     * the same leader and term. The heartbeat round of {@code later} (the leader's request number,
-     * which each reply repeats) must not be lower. For {@code AppendAccepted}, its match index must
-     * not be lower either.
+     * the same leader and term. The heartbeat round of {@code later} (a counter that the leader
+     * sends with its requests, and that the replies repeat) must not be lower. For {@code
+     * AppendAccepted}, the match index of {@code later} must not be lower either.
      */
     boolean isSupersededBy(Held later) {
       if (!to.equals(later.to) || !message.term().equals(later.message.term())) {

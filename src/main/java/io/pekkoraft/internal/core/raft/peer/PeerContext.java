@@ -22,8 +22,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * The environment that the components of a peer share: the peer's actor, settings, clocks, random
- * number generator and event log. Unlike {@link Peer}, the context gives no access to the
- * components themselves, so the constructor of each component shows which other components it
+ * number generator and {@link RaftEventLog}. Unlike {@link Peer}, the context gives no access to
+ * the components themselves, so the constructor of each component shows which other components it
  * depends on.
  */
 public final class PeerContext {
@@ -61,7 +61,7 @@ public final class PeerContext {
 
   /**
    * Returns the founding members (the initial configuration) that were passed to this peer when it
-   * was last started. They are not read from the peer's journal, so they may differ from the
+   * was last started. They are not read from the peer's stored state, so they may differ from the
    * members that actually bootstrapped the peer's group.
    */
   public Configuration founders() {
@@ -96,8 +96,9 @@ public final class PeerContext {
   /**
    * Returns the reason why this peer's group is closed for writes on this node, or empty if it is
    * open. For example, a node is closed so that another cluster can take over in a planned
-   * failover. While the group is closed, a leader appends no commands and fires none of the state
-   * machine's timers (commands that the state machine has scheduled for later).
+   * failover. The result is always empty for a group that {@code ClusterRaft} does not manage.
+   * While the group is closed, a leader appends no commands and fires none of the state machine's
+   * timers (commands that the state machine has scheduled for later).
    */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();
@@ -139,8 +140,8 @@ public final class PeerContext {
   }
 
   /**
-   * Returns how late a timer may fire on an idle computer. A longer delay indicates that the peer
-   * was busy or paused.
+   * Returns how late a Pekko actor timer may fire on an idle computer. A longer delay indicates
+   * that the peer was busy or paused.
    */
   public Duration usualTimerDelay() {
     return settings().heartbeatInterval().dividedBy(4);
@@ -155,8 +156,8 @@ public final class PeerContext {
   }
 
   /**
-   * Returns a number that identifies a request or a session. Counting starts at a random number, so
-   * that other peers and earlier starts of this peer use different numbers.
+   * Returns a number that identifies a request or a client session (thesis §6.3). Counting starts
+   * at a random number, so that other peers and earlier starts of this peer use different numbers.
    */
   public long nextNumber() {
     return ++lastNumber;
@@ -196,9 +197,10 @@ public final class PeerContext {
   }
 
   /**
-   * Sends a {@code Flush} message to the peer itself, unless one is already pending. The flush
-   * starts the next write to the journal. It is handled after the messages that are already in the
-   * mailbox, so that their changes can share one write.
+   * Sends a {@code Flush} message to the peer itself, unless one is already pending. This message
+   * starts the next write to the journal in which the peer stores its term, vote and log. The
+   * message is handled after those that are already in the mailbox, so that their changes can share
+   * one write.
    */
   public void requestFlush() {
     if (!flushRequested) {

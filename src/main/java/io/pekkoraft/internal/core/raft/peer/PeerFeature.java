@@ -31,10 +31,12 @@ public interface PeerFeature {
     CAMPAIGN,
     /**
      * Serving as the leader. While this action is forbidden, a leader steps down, and a follower
-     * does not start an election on its own initiative.
+     * does not start an election when its election timeout expires.
      */
     LEAD,
-    /** Replying, as a follower, to the entries and snapshots that the leader sends. */
+    /**
+     * Storing and acknowledging, as a follower, the entries and snapshots that the leader sends.
+     */
     ACKNOWLEDGE,
     /** Appending the commands of clients, as the leader. */
     ACCEPT_COMMANDS,
@@ -97,9 +99,9 @@ public interface PeerFeature {
   default void onHeartbeat() {}
 
   /**
-   * Called after the peer has asked its journal to write any pending changes, and again whenever a
-   * write has completed. The first call does not imply that a write has started, because there may
-   * have been nothing to write.
+   * Called after the peer has requested that any pending changes to its term, vote and log be
+   * written to disk, and again whenever a write has completed. The first call does not imply that a
+   * write has started, because there may have been nothing to write.
    */
   default void onWriteProgress() {}
 

@@ -68,7 +68,7 @@ public final class PeerSnapshots {
 
   /**
    * The total size in bytes of the entries that have been applied since the peer last installed a
-   * snapshot or started to take one. A snapshot that has failed does not count.
+   * snapshot or started to take one. If taking the snapshot fails, the earlier entries count again.
    */
   private long bytesSinceSnapshot;
 
@@ -219,9 +219,9 @@ public final class PeerSnapshots {
    * its data on disk, outside its snapshots (see {@code DiskState}). The entries remain in the
    * journal. A snapshot would also free the memory, but would force the data to be flushed to disk.
    *
-   * <p>Nothing is removed while a snapshot is being taken. When the snapshot is complete, the
-   * journal records that it replaces all entries that are no longer in memory. If entries were
-   * removed in the meantime, the snapshot might not include all of them.
+   * <p>Nothing is removed while a snapshot is being taken. Once a snapshot is complete, it replaces
+   * all entries in the journal that are no longer in memory. If entries were removed in the
+   * meantime, the snapshot might not include all of them.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {
@@ -541,10 +541,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Deletes all snapshot files except the snapshot in effect and the snapshots in {@code sending}.
-   * Does nothing if a new snapshot was just put into effect, because a restart needs the previous
-   * snapshot until the journal durably names the new one. {@link #deleteSuperseded} then deletes
-   * the files later.
+   * Deletes the old snapshot files, but keeps the snapshot in effect and the snapshots in {@code
+   * sending}. Does nothing if a new snapshot was just put into effect, because a restart needs the
+   * previous snapshot until the journal durably names the new one. {@link #deleteSuperseded} then
+   * deletes the files later.
    */
   public void keepOnly(Collection<SnapshotMeta> sending) {
     if (supersedingEvent > 0) {

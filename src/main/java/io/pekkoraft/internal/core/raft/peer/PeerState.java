@@ -234,9 +234,10 @@ public final class PeerState {
   }
 
   /**
-   * Returns the sequence number of the last {@code PeerEvent} that must be durable before this peer
-   * answers an {@code AppendEntries} of its leader. The number advances when the peer starts a
-   * term, votes, lengthens its lease promise or installs a snapshot.
+   * Returns the number of the last {@code PeerEvent} that must be durable before this peer answers
+   * an {@code AppendEntries} of its leader. {@link PeerEventWriter} numbers the events as they are
+   * staged. The result advances when the peer starts a term, votes, lengthens its lease promise or
+   * installs a snapshot.
    */
   public long replyBarrier() {
     return replyBarrier;
@@ -425,7 +426,7 @@ public final class PeerState {
     cannotReplay = false;
   }
 
-  // Writing to the journal through the persistence actor.
+  // Writing to the journal.
 
   /** Queues a peer event for the next write to the journal, and requests that write. */
   public void stage(PeerEvent event) {

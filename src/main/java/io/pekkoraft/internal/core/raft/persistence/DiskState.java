@@ -43,8 +43,9 @@ public interface DiskState {
     void caughtUp();
 
     /**
-     * Called when the data on disk may have lost changes of entries that the peer has already
-     * applied. The peer must stop, and restart from its snapshot.
+     * Called when the peer can no longer use the data on disk, for example because the data may
+     * have lost changes of entries that the peer has already applied. The peer must stop, and
+     * restart from its snapshot.
      */
     void failed(Throwable cause);
   }
@@ -105,8 +106,8 @@ public interface DiskState {
 
   /**
    * Tells the state machine on a leader whether to reject the application's writes, except those
-   * that delete data. Writes are rejected while every possible quorum includes a voter whose disk
-   * is nearly full.
+   * that delete data. Writes are rejected while a voter's disk is nearly full and the available
+   * voters with free space do not form a quorum.
    *
    * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
    *     again

@@ -11,9 +11,11 @@ import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.RecoveryCompleted;
 
 /**
- * Deletes the journal of a peer that has stopped and is no longer a member of its group. If a peer
- * with the same name is added to the group later, it starts with an empty journal and counts as a
- * new incarnation, that is, as a different peer that has none of the old peer's votes or entries.
+ * Deletes the journal of a peer that has stopped and is no longer a member of its group. The
+ * journal consists of the Pekko Persistence events in which {@link PeerPersistence} stores the
+ * peer's term, vote and log. If a peer with the same name is added to the group later, it starts
+ * with an empty journal and counts as a new incarnation, that is, as a different peer that has none
+ * of the old peer's votes or entries.
  */
 public record JournalEraser(PeerPersistence persistence) {
   /**

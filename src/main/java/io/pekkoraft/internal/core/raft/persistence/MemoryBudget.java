@@ -86,7 +86,10 @@ public final class MemoryBudget implements Extension {
     /** The share for large writes that are queued in the event store's writers. */
     LARGE_WRITES(16),
 
-    /** The share for large values that are being transferred from or to other nodes. */
+    /**
+     * The share for large requests that this node is receiving from other nodes, and for its large
+     * replies to other nodes.
+     */
     TRANSFERS(8);
 
     private final int divisor;

@@ -67,7 +67,7 @@ public final class PeerEventWriter {
     this.lastDurableIndex = recoveredIndex;
   }
 
-  /** Adds an event to the next write. */
+  /** Queues an event for writing. */
   public void stage(PeerEvent event) {
     staged.add(event);
     if (event instanceof LogTruncated truncated) {

@@ -30,8 +30,8 @@ import java.util.Optional;
  * persists a new event.
  *
  * <p>During the replay, this object also collects the log entries, until {@link #toRecovered} hands
- * them to the peer. After that, it only validates new events and determines which old events can be
- * deleted.
+ * them to the peer. After that, this object keeps no entries, but still validates new events and
+ * determines which old events can be deleted.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
  * entry may then have any index, and a later {@link Compacted} event specifies where the log

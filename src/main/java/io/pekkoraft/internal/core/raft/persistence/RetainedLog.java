@@ -14,11 +14,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Tracks where the log entries are in a peer's journal. The persistence actor uses this class to
- * serve followers that are behind. After a snapshot, the peer removes the included entries from
- * memory, but the journal <em>retains</em> them for a while, so that a follower that is missing
- * them does not need a whole snapshot. This class finds the journal events that contain such
- * entries, and decides when those events may be deleted.
+ * Tracks where the log entries are in a peer's journal. {@link PeerPersistence} uses this class to
+ * read entries for followers that are behind. After a snapshot, the peer removes the included
+ * entries from memory, but the journal <em>retains</em> them for a while, so that a follower that
+ * is missing them does not need a whole snapshot. This class finds the journal events that contain
+ * such entries, and decides when those events may be deleted.
  *
  * <p>The class holds no entries. It keeps one record for each term, and one for each
  * <em>block</em>, a run of consecutive events of about 64 KiB that is read and released as a unit.
@@ -79,8 +79,9 @@ final class RetainedLog {
   private LogIndex last = LogIndex.ZERO;
 
   /**
-   * The sequence number of the last {@code Compacted} event. Entries that are appended after that
-   * event start a new block, so that the older blocks can be released without them.
+   * The sequence number of the last {@code Compacted} event, which records a new base. Entries that
+   * are appended after that event start a new block, so that the older blocks can be released
+   * without them.
    */
   private long lastCompaction;
 

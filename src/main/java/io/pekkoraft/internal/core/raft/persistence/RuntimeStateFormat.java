@@ -17,14 +17,14 @@ import java.util.function.BiFunction;
  * each snapshot.
  *
  * <p>In the layout below, the number after a field's name is its size in bytes. Three fields are
- * log indexes: {@code restored-at} (the last restore or loss-of-quorum recovery, if there was one),
- * {@code last-published} (the last command that published values to subscribers) and {@code
- * started-at} (the command that started the timer).
+ * log indexes: {@code restored-at} (the last restore from a backup or loss-of-quorum recovery, if
+ * there was one), {@code last-published} (the last command that published values to subscribers
+ * with {@code Effect.Builder.thenPublish}) and {@code started-at} (the command that started the
+ * timer).
  *
- * <p>Times are in milliseconds. The fields {@code elapsed} and {@code wall-clock} are the time of
- * the last applied entry, on the group's monotonic clock and on the wall clock. The field {@code
- * session-time} is the total time for which the group has had a leader. {@link RuntimeState} and
- * {@link Timer} describe the fields.
+ * <p>Times are in milliseconds. The fields {@code elapsed} and {@code wall-clock} are the {@link
+ * EntryTimestamp} of the last applied entry. The field {@code session-time} is the total time for
+ * which the group has had a leader. {@link RuntimeState} and {@link Timer} describe the fields.
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8

@@ -121,7 +121,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** Writes a chunk of the snapshot that is being received. */
   public record Append(Attempt attempt, long offset, Bytes content) implements Command {}
 
-  /** Commits the snapshot that was received, and loads its state. */
+  /** Completes the file of the snapshot that was received, and loads the state from that file. */
   public record Finish(Attempt attempt) implements Command {}
 
   /**

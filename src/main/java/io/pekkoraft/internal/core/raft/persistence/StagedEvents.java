@@ -12,8 +12,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The queue of peer events that are waiting to be written to the journal, used by {@link
- * PeerEventWriter}. Events are numbered from 1, in the order in which they are added.
+ * The queue of {@link PeerEvent}s (changes to a peer's persistent state) that are waiting for
+ * {@link PeerEventWriter} to write them to the journal. Events are numbered from 1, in the order in
+ * which they are added.
  *
  * <p>Events are merged before they are written, so that the journal stores fewer of them.
  * Consecutive {@code EntriesAppended} events become one event, and a {@code VoteCast} replaces a

@@ -36,20 +36,20 @@ public interface ManualTimePeers {
       };
 
   /**
-   * Returns true if the other peer is running in this actor system, and so would have answered
-   * heartbeats in real time.
+   * Returns true if the other peer is running in this actor system, and the test has isolated
+   * neither peer from the network. The other peer would then have answered heartbeats in real time.
    */
   boolean isRunning(PeerId other);
 
   /**
-   * Returns true if the other peer is running and is the leader, and so would have sent heartbeats
-   * in real time.
+   * Returns true if the other peer is the leader and {@link #isRunning} is true for it. That peer
+   * would then have sent heartbeats in real time.
    */
   boolean isLeading(PeerId other);
 
   /**
-   * Returns true if this peer's journal works in real time. In that case, a jump in the manual time
-   * during a write does not indicate a slow disk.
+   * Returns true if this peer's journal (the storage of its Raft log) works in real time. In that
+   * case, a jump in the manual time during a write does not indicate a slow disk.
    */
   boolean hasRealTimeJournal();
 }

@@ -9,9 +9,9 @@ import io.pekkoraft.Query;
  * a number.
  *
  * <p>The subscriber sends the query as an ordinary read, whose reply also contains a log index. A
- * subscriber that starts from now on uses a linearizable read, and thus learns the group's current
- * index. A subscriber that resumes after a given index uses {@code ReadConsistency.atLeast} with
- * that index. A peer answers such a read only after it has applied the index, so the reply confirms
- * that the group has committed the index.
+ * subscriber that wants only future values uses a linearizable read, and thus learns the group's
+ * current index. A subscriber that resumes after a given index uses {@code ReadConsistency.atLeast}
+ * with that index. A peer answers such a read only after it has applied the index, so the reply
+ * confirms that the group has committed the index.
  */
 public record OpenSubscription() implements Query<Long>, CborSerializable {}

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The status of one peer together with its last log entries, for monitoring.
+ * The status of one peer together with its last log entries, for monitoring. While the peer is
+ * still recovering its stored state after a start, only {@code status} is meaningful.
  *
  * @param electionTimeout the countdown of the election timer, or empty if the timer is not running
  * @param snapshot the position of the last entry that the current snapshot includes, or empty if

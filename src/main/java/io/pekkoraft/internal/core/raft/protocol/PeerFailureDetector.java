@@ -33,15 +33,17 @@ public interface PeerFailureDetector {
       };
 
   /**
-   * Returns the uid of a peer or of its node, which is a number that changes with each restart.
-   * Returns empty if the peer is not known to be running, for example because its node has not
-   * answered recently. A peer on another node counts as running if that node answers.
+   * Returns the uid of the peer if it runs on this node, and otherwise the uid of the peer's node.
+   * A uid is a number that changes with each restart. Returns empty if the peer is not known to be
+   * running, for example because its node has not answered recently. A peer on another node counts
+   * as running if that node answers.
    */
   OptionalLong uid(PeerId peer);
 
   /**
-   * Sends a {@link PeerDown} to {@code self} when {@code peer} has stopped running with this uid.
-   * If the peer has already stopped, the message is sent immediately. Previous watches remain
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} is known to have stopped running
+   * with this uid. If that is already known, the message is sent immediately. A peer on another
+   * node counts as stopped only when that node's process has exited. Previous watches remain
    * active.
    *
    * <p>The detector does not report a peer merely because it is slow or unreachable. The caller

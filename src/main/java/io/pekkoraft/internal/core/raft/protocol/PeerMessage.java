@@ -108,16 +108,17 @@ public sealed interface PeerMessage extends RaftMessage {
    * Informs the receiver that the group knows it under an incarnation other than its current
    * incarnation. The receiver's replies therefore do not count toward a quorum.
    *
-   * <p>The receiver ignores the message unless the sender's configuration is newer than its own. An
-   * older configuration proves nothing, because the receiver may have been removed and added again
-   * in a later one.
+   * <p>A receiver that belongs to a group ignores the message unless the sender's configuration is
+   * newer than its own. An older configuration proves nothing, because the receiver may have been
+   * removed and added again in a later one.
    *
    * <p>There is one exception. If the receiver's configuration is an uncommitted entry from before
    * the current term, that entry may still be overwritten. The receiver then accepts the message
    * from the current leader, even if the leader's configuration is not newer.
    *
    * @param version the log index from which the sender's configuration applies. The configuration
-   *     with the higher index is the newer one
+   *     with the higher index is the newer one. The value is 0 in a reply to the {@link
+   *     DiscoverGroup} of a founding member that has been removed from the group
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
    *     sender
    */
@@ -126,8 +127,8 @@ public sealed interface PeerMessage extends RaftMessage {
       implements PeerMessage {}
 
   /**
-   * Asks whether the sender could win an election in the term after {@code term}. It does not
-   * change the state of the receiver (thesis §9.6).
+   * Asks whether the sender could win an election in the term after {@code term}. The receiver
+   * neither adopts the sender's term nor records a vote (thesis §9.6).
    *
    * @param last the last position in the sender's log
    */
@@ -292,7 +293,7 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param matchIndex the last acknowledged index. It is at most the index of the last entry that
    *     the {@link AppendEntries} request covers, even if the sender's log is longer
    * @param round the heartbeat round of the request that is being answered
-   * @param machineVersion the version of the sender's state machine
+   * @param machineVersion the newest version of the state machine that the sender's code implements
    */
   record AppendAccepted(
       PeerId from,
@@ -305,11 +306,12 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * Rejects entries, because the sender's log does not contain {@code previous}, because the sender
-   * has a newer term, or because the sender has no memory for the entries.
+   * has a newer term, or because the sender has too little free memory for the entries.
    *
    * @param previous the index before the rejected entries, or 0 if the entries were rejected for
    *     lack of memory
-   * @param hint the last position in the sender's log that may match the leader's log
+   * @param hint the last position in the sender's log that may match the leader's log, or {@link
+   *     LogPosition#ORIGIN} if the entries were rejected for lack of memory
    * @param round the heartbeat round of the request that is being answered, or 0 if that request
    *     had an outdated term
    */

@@ -21,7 +21,10 @@ public interface PeerNetwork {
    */
   void register(ActorRef<RaftMessage> self);
 
-  /** Records the group of this peer, after the peer has recovered or has joined the group. */
+  /**
+   * Records the id of this peer's group. The peer calls this method once it has read its journal
+   * and belongs to a group.
+   */
   default void setGroupId(GroupId groupId) {}
 
   /**

@@ -24,7 +24,7 @@ final class Candidate extends Role {
   private final VoteTally tally;
   private final long startedAtNanos;
 
-  /** The number of the journal event that holds this peer's vote for itself. */
+  /** The number of the {@code PeerEvent} that persists this peer's vote for itself. */
   private long ownVoteEvent;
 
   /**
@@ -102,6 +102,7 @@ final class Candidate extends Role {
   }
 
   // 4. When the election timer expires, the candidate starts a new election, with a pre-vote first.
+  // A peer that should no longer campaign becomes a follower instead.
 
   private Role onElectionTimeout() {
     if (!peer.persistence().isDurable(ownVoteEvent)) {

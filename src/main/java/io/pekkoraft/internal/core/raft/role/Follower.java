@@ -175,11 +175,11 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if the changes that every reply to the leader must wait for are durable. These are
-   * the peer's term and vote, the installation of a snapshot, and the lease promise (the promise
-   * not to help elect another leader during the leader's lease). The promise must be durable
-   * because the leader renews its lease on the basis of any reply, and the peer must keep the
-   * promise even after a restart.
+   * Returns true if the changes that a reply to the leader's {@code AppendEntries} must wait for
+   * are durable. These are the peer's term and vote, the installation of a snapshot, and the lease
+   * promise (the promise not to help elect another leader during the leader's lease). The promise
+   * must be durable because even a rejection can renew the leader's lease, and the peer must keep
+   * the promise after a restart.
    */
   private boolean isTermAndPromiseDurable() {
     return peer.persistence().isDurable(state.replyBarrier());

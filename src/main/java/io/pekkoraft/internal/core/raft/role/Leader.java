@@ -185,9 +185,9 @@ final class Leader extends Role {
   // §10.2.2).
 
   /**
-   * Sends the entries that were appended since the previous call of this method, and writes them to
-   * the leader's own disk at the same time (thesis §10.2.1). This method handles the {@code Flush}
-   * message that the peer sends to itself after a change. That message is queued behind the
+   * Sends the newly appended entries to the followers, and writes them to the leader's own disk at
+   * the same time (thesis §10.2.1). This method handles the {@code Flush} message, which the peer
+   * sends to itself when it appends an entry, for example. That message is queued behind the
    * commands that are already in the mailbox, so these commands share one batch.
    */
   @Override

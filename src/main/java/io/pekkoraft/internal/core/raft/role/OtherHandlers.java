@@ -144,8 +144,8 @@ final class OtherHandlers {
   }
 
   /**
-   * Fails the peer on an unexpected recovery result. Recovery happens only once, and completes
-   * before the first role starts.
+   * Fails the peer on an unexpected recovery result. Recovery loads the peer's stored state only
+   * once, and completes before the first role starts.
    */
   private Role onRecovered(SelfMessage recovered) {
     throw new IllegalStateException(
@@ -163,8 +163,8 @@ final class OtherHandlers {
   }
 
   /**
-   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first,
-   * so that clients that retry do not find the stopped peer.
+   * Releases the peer's resources and fails its waiting requests. The peer is unregistered from the
+   * network first, so that clients that retry do not find the stopped peer.
    */
   private Role onStop() {
     if (!isStopped) {

@@ -69,9 +69,10 @@ record PeerInspector(
   }
 
   /**
-   * Returns the index that this peer must apply before it counts as caught up. If the peer is
-   * receiving a snapshot, the result is at least the snapshot's index, because the peer cannot
-   * contribute to a quorum until the snapshot is installed, however few entries it is missing.
+   * Returns the index that this peer must apply before its status reports it as caught up. If the
+   * peer is receiving a snapshot, the result is at least the snapshot's index, because the peer
+   * cannot help to commit new entries until the snapshot is installed, however few entries it is
+   * missing.
    */
   private LogIndex catchUpTarget() {
     var ofSnapshot = incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);

@@ -73,8 +73,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   protected final ElectionTimer electionTimer;
 
   /**
-   * Changes the peer's role. For example, {@code become.leader()} creates a {@link Leader}, starts
-   * it and returns it.
+   * Changes the peer's role. For example, {@code become.follower()} creates a {@link Follower},
+   * starts it and returns it.
    */
   protected final RoleTransitions become;
 
@@ -256,7 +256,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    * Returns true if this peer must ignore a vote request, including its term. A peer ignores vote
    * requests while it may have an active leader (thesis §4.2.3), unless that leader has requested
    * the election. A removed or reconnected peer therefore cannot depose a working leader, and a
-   * leader can rely on a quorum that has answered it recently (thesis §6.4.1).
+   * leader that holds a lease can answer reads without contacting a quorum (thesis §6.4.1).
    */
   private boolean isDisruptive(RequestVote request) {
     // A request of a newer term would depose the leader. A request of the current term is harmless
@@ -441,8 +441,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   }
 
   /**
-   * Rejects a request that only a leader can serve with {@code NotLeader}, which identifies the
-   * leader if it is known.
+   * Rejects a client's request with a {@code NotLeader} error, which identifies the leader if
+   * another peer is known to lead.
    */
   final void redirect(Request<?> request) {
     var other = leader().filter(it -> !it.equals(state.id()));

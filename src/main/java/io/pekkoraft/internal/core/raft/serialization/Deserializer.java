@@ -123,10 +123,10 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * From now on, compares every value that a {@link PekkoCommandCodec} of this actor system encodes
-   * with a Jackson serializer with its deserialized copy, and passes each difference to {@code
-   * listener}. The test kit's simulator uses this method to fail a run in a case in which a real
-   * node only logs a warning.
+   * From now on, checks every value that a {@link PekkoCommandCodec} of this actor system
+   * serializes with Jackson. If the deserialized copy differs from the value, {@code listener}
+   * receives the difference. The test kit uses this method to fail a test where a real node would
+   * only log a warning.
    */
   public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
     changedValues.reportAllTo(listener);
@@ -134,7 +134,8 @@ public final class Deserializer implements Extension {
 
   /**
    * Logs a warning if {@code bytes} is deserialized as a value that differs from {@code written}.
-   * Only a sample of the values of Jackson serializers is checked; see {@link ChangedValueWarning}.
+   * The check applies only to Jackson serializers, and only to a sample of their values; see {@link
+   * ChangedValueWarning}.
    */
   void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
     if (JacksonSerializers.mapperOf(serializer).isPresent()) {

@@ -27,7 +27,8 @@ public abstract class ManifestSerializer extends SerializerWithStringManifest {
   /**
    * Deserializes an object of the type that {@code manifest} identifies.
    *
-   * @throws IOException if the manifest is unknown or the bytes are malformed
+   * @throws IOException if the manifest is unknown or the bytes are malformed. Malformed bytes may
+   *     also cause a {@link RuntimeException}
    */
   protected abstract Object read(byte[] bytes, String manifest) throws IOException;
 

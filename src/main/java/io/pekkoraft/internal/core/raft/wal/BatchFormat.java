@@ -31,8 +31,8 @@ final class BatchFormat {
   private BatchFormat() {}
 
   /**
-   * Returns the size in bytes of a batch whose records have {@code recordBytes} bytes in total,
-   * including the batch's header and padding.
+   * Returns the size in bytes of a whole batch: its header, {@code recordBytes} bytes of records,
+   * and its padding.
    */
   static int size(int recordBytes) {
     return HEADER_BYTES + Math.addExact(recordBytes, ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;

@@ -12,9 +12,9 @@ import java.util.TreeMap;
  * numbers, so no change has to copy more than one run.
  *
  * <p>Events may be added in any order, and sequence numbers may be missing in between. This is
- * necessary because the log copies the remaining records of an old file to its end, so that it can
- * remove the file. When the log is next opened and read from start to end, these older events are
- * found after newer events.
+ * necessary because the log removes an old file by first copying the records that are still needed
+ * to the end of the log. When the log is next opened and read from start to end, these older events
+ * are found after newer events.
  */
 final class EventPositions {
   private static final int MAX_RUN_LENGTH = 256;

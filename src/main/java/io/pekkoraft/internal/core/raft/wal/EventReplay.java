@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads a range of one persistence id's events from the embedded journal's write-ahead log, for
- * example when an actor recovers. The replay locates the records through the {@link EventIndex}, so
- * its cost depends on the number of events that are read, not on the total number of events of the
- * persistence id.
+ * Reads a range of one persistence id's events from the write-ahead log of the node's local journal
+ * plugin, for example when an actor recovers. The replay locates the records through the {@link
+ * EventIndex}, so its cost depends on the number of events that are read, not on the total number
+ * of events of the persistence id.
  *
  * <p>A running replay does not prevent the log from reclaiming disk space, which it does by copying
  * the remaining records of an old segment file to the end of the log and removing that file. If a

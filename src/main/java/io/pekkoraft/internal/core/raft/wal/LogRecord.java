@@ -3,8 +3,8 @@ package io.pekkoraft.internal.core.raft.wal;
 import java.nio.ByteBuffer;
 
 /**
- * A record in the embedded journal's write-ahead log: an event, a marker for a rejected event, or a
- * deletion record, which marks earlier events as deleted. See {@link Kind}.
+ * A record in the write-ahead log of the {@link EmbeddedJournal}: an event, a marker for a rejected
+ * event, or a deletion record, which marks earlier events as deleted. See {@link Kind}.
  *
  * @param sequenceNr the sequence number of the event. For a deletion record, it is the sequence
  *     number of the last deleted event
@@ -18,9 +18,10 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
     EVENT,
 
     /**
-     * A marker that is stored instead of an event that the journal rejected because the event could
-     * not be serialized. The persistent actor has already used the event's sequence number, so
-     * without this marker a replay would report the event as lost.
+     * A marker that is stored instead of an event that the journal rejected, because this event or
+     * another event of the same atomic write could not be serialized. The persistent actor has
+     * already used the event's sequence number, so without this marker a replay would report the
+     * event as lost.
      */
     REJECTED,
 

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The on-disk format of the records in the embedded journal's write-ahead log. A record is an
- * event, a marker for a rejected event, or a deletion (see {@link LogRecord}). Records are written
- * in batches (see {@link BatchFormat}), but each record has its own checksum, so that a replay can
- * verify it without reading the whole batch.
+ * The on-disk format of the records in the write-ahead log of the {@link EmbeddedJournal}. A record
+ * is an event, a marker for a rejected event, or a deletion (see {@link LogRecord}). Records are
+ * written in batches (see {@link BatchFormat}), but each record has its own checksum, so that a
+ * replay can verify it without reading the whole batch.
  *
  * <p>In the following layout, {@code kind:1} is a field of 1 byte, and {@code writer:text} is a
  * field in the format {@code text}.
@@ -70,7 +70,7 @@ final class RecordFormat {
   }
 
   /**
-   * Encodes the marker that is stored instead of an event that could not be serialized. See {@link
+   * Encodes the marker that is stored instead of an event that the journal has rejected. See {@link
    * Kind#REJECTED}.
    */
   static LogRecord rejected(String persistenceId, long sequenceNr) {

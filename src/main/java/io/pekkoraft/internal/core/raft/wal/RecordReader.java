@@ -6,8 +6,8 @@ import java.nio.channels.FileChannel;
 import java.util.List;
 
 /**
- * Reads records at known locations from the segments (the files) of the embedded journal's
- * write-ahead log, for a replay or to copy them to a newer segment.
+ * Reads records at known locations from the segments (the files) of a {@link SegmentedLog}, in
+ * order to replay their events or to copy them to a newer segment.
  *
  * <p>Records that are close together in a file are fetched with a single read, which also covers
  * the unwanted bytes between them. A record is added to a read only if the unwanted bytes before it

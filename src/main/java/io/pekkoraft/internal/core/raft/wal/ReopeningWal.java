@@ -147,7 +147,7 @@ final class ReopeningWal implements AutoCloseable {
     return wal;
   }
 
-  /** Starts reopening the WAL. Called on the thread whose write has failed. */
+  /** Starts reopening the WAL. Called on the thread that has detected the failure. */
   private synchronized void onWriteFailed(Wal wal, WalException.Failed failure) {
     lastError = failure;
     onError.accept(failure);

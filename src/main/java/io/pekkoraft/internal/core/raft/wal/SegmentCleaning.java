@@ -6,11 +6,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The policy for reclaiming disk space in the embedded journal's write-ahead log, which is split
- * into files called segments. All actors share these files, so a few events that are never deleted
- * could prevent the removal of many files. <em>Cleaning</em> a segment copies its <em>needed</em>
- * records (mainly the events that have not been deleted) to the end of the log, so that the
- * segment's file can be removed.
+ * The policy for reclaiming disk space in the embedded journal, which is the Pekko Persistence
+ * journal in which a node's Raft peers store their state on the local disk. The journal is a
+ * write-ahead log that is split into files called segments. All peers share these files, so a few
+ * events that are never deleted could prevent the removal of many files. <em>Cleaning</em> a
+ * segment copies its <em>needed</em> records (mainly the events that have not been deleted) to the
+ * end of the log, so that the segment's file can be removed.
  *
  * <p>This class chooses the segments to clean, and {@link SegmentedLog} copies the records. The
  * <em>emptiest</em> segments, those with the smallest share of needed records, are cleaned first.

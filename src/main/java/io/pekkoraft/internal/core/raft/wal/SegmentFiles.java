@@ -14,9 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Names, creates and removes the segment files, into which the embedded journal's write-ahead log
- * is split. When a segment is removed from the log, its file may be kept as a <em>spare</em> and
- * reused for a later segment, because a sync is faster if the write does not grow the file.
+ * Names, creates and removes the segment files, into which the write-ahead log of the {@link
+ * EmbeddedJournal} is split. When a segment is removed from the log, its file may be kept as a
+ * <em>spare</em> and reused for a later segment, because a sync is faster if the write does not
+ * grow the file.
  */
 final class SegmentFiles {
   private static final Pattern SEGMENT_NAME = Pattern.compile("\\d{16}\\.segment");

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Maintenance operations that replace segment files of the embedded journal's write-ahead log while
- * the journal is in use. They repair corrupt segments ({@link #scan}), remove deleted events from
+ * Maintenance operations that replace segment files of a write-ahead log ({@link SegmentedLog})
+ * while the log is in use. They repair corrupt segments ({@link #scan}), remove deleted events from
  * the disk ({@link #eraseDeleted}), and return unused space to the file system ({@link
  * #freeSpace}).
  *

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Appends batches of records to the newest segment file of the embedded journal's write-ahead log,
- * and syncs the file after each batch. {@link SegmentedLog} creates a writer for each segment that
- * it writes to. {@link BatchFormat} defines the format of a batch.
+ * Appends batches of records to the newest segment file of a write-ahead log, and syncs the file
+ * after each batch. That log stores the terms, votes and Raft logs of a node's peers. {@link
+ * SegmentedLog} creates a writer for each segment that it writes to. {@link BatchFormat} defines
+ * the format of a batch.
  */
 final class SegmentWriter implements AutoCloseable {
   /**

@@ -24,7 +24,7 @@ final class SyncSpeed {
   /** The exponential moving average of the sync durations. */
   private volatile long averageNanos;
 
-  /** Records how long it took to write and sync a batch. */
+  /** Records how long it took to append and sync one batch of journal writes. */
   void record(long nanos) {
     averageNanos += (Math.min(nanos, MAX_COUNTED_NANOS) - averageNanos) / WINDOW_SYNCS;
   }

@@ -4,7 +4,8 @@ import io.pekkoraft.internal.core.raft.wal.PayloadSerializer.SerializedPayload;
 import java.util.Optional;
 
 /**
- * An event of a persistent actor, in the serialized form in which the embedded journal stores it.
+ * An event of a persistent actor, in the serialized form in which the {@link EmbeddedJournal}
+ * stores it.
  *
  * @param timestamp the timestamp of Pekko's {@code PersistentRepr}, in milliseconds since the
  *     epoch. The journal stores the value that it receives, and does not set it to the time of the

@@ -142,10 +142,7 @@ public abstract sealed class WalException extends RuntimeException {
     }
   }
 
-  /**
-   * Stored data is corrupt or missing, or has a format that this version of the library does not
-   * recognize.
-   */
+  /** Stored data is corrupt or missing. */
   public static final class Damaged extends WalException {
     private static final long serialVersionUID = 1L;
 

@@ -51,8 +51,8 @@ public final class WalExtension implements Extension {
   /**
    * The pause between two calls of {@link Wal#maintain}, which records the current end of the log
    * in a separate file. The journal detects lost writes by comparing the log with that recorded
-   * end. After a crash, it therefore cannot detect the loss of writes that were made after the last
-   * call.
+   * end. After a crash, it may therefore fail to detect the loss of writes that were made after the
+   * last call.
    */
   private static final long MAINTENANCE_PAUSE_MILLIS = 200;
 
@@ -136,9 +136,10 @@ public final class WalExtension implements Extension {
 
   /**
    * Creates the executor that writes and syncs the log while the disk is slow. While the disk is
-   * fast, the journal plugin's dispatcher does that work (see {@link WalExecutors}). This executor
-   * has a single thread that exits when it is idle. A shared pool for blocking I/O is not used,
-   * because the writes might have to wait there for other tasks, such as long replays.
+   * fast, the journal plugin's dispatcher normally does that work (see {@link WalExecutors}). The
+   * returned executor has a single thread that exits when it is idle. A shared pool for blocking
+   * I/O is not used, because the writes might have to wait there for other tasks, such as long
+   * replays.
    */
   private static Executor writerThread(ExtendedActorSystem system) {
     return new ThreadPoolExecutor(
@@ -159,11 +160,12 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Opens the WAL now instead of at its first use. An application can call this method to fail at
-   * startup if the WAL is unusable.
+   * Opens the WAL now instead of at its first use, so that the caller can fail at startup if the
+   * WAL is unusable.
    *
    * @throws WalException.NotOpened if the directory cannot be used
-   * @throws WalException.Damaged if acknowledged writes cannot be recovered
+   * @throws WalException.Damaged if acknowledged writes cannot be recovered. If only the newest
+   *     writes are missing, the WAL opens and records the loss (see {@link #lastLoss})
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static void open(ClassicActorSystemProvider system) {

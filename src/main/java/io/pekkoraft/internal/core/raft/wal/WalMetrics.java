@@ -5,8 +5,8 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
- * Receives measurements of the embedded journal's write-ahead log (WAL), and passes them to a
- * metrics library such as Micrometer.
+ * Receives measurements of the write-ahead log ({@link Wal}) in which {@link EmbeddedJournal}
+ * stores events on the local disk, and passes them to a metrics library such as Micrometer.
  *
  * <p>{@link #synced} and {@link #failed} are called on the thread that writes the log, so they must
  * not block. If either method throws an exception, neither is called again until the journal is

@@ -6,9 +6,10 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * One segment of the embedded journal's write-ahead log. The log is split into segment files so
- * that the space of deleted events can be reclaimed by removing whole files. An instance holds the
- * segment's header and tracks how much of the file is written and still needed.
+ * One segment of the write-ahead log of the embedded journal (the library's Pekko Persistence
+ * plugin for the local disk). The log is split into segment files so that the space of deleted
+ * events can be reclaimed by removing whole files. An instance holds the segment's header and
+ * tracks how much of the file is written and still needed.
  *
  * <p>A <em>byte position</em> is an offset in the whole log, counted across all segments. A file
  * that is reused for a later segment is assigned new positions.

@@ -5,9 +5,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The segments (files) of the embedded journal's write-ahead log, ordered by the byte position at
- * which each segment starts. A byte position is an offset in the whole log, counted across all
- * segments.
+ * The segments (files) of a {@link SegmentedLog}, which is a write-ahead log on the local disk. The
+ * segments are ordered by the byte position at which each starts. A byte position is an offset in
+ * the whole log, counted across all segments.
  */
 final class WalSegments {
   private final ConcurrentSkipListMap<Long, WalSegment> byStart = new ConcurrentSkipListMap<>();

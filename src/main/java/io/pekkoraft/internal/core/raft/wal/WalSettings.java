@@ -5,10 +5,11 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import java.nio.file.Path;
 
 /**
- * The settings for the files of the embedded journal's write-ahead log (WAL).
+ * The settings for the write-ahead log (WAL) of the embedded journal. That journal is the Pekko
+ * Persistence plugin in which Raft peers store their terms, votes and log entries by default.
  *
  * @param directory the absolute path of the directory that contains the journal's files
- * @param segmentBytes the size of a segment file, in bytes
+ * @param segmentBytes the size of each of the files into which the WAL is split, in bytes
  */
 record WalSettings(Path directory, int segmentBytes) {
 

@@ -102,8 +102,9 @@ public final class NodeFailureDetector {
   }
 
   /**
-   * Starts announcing to the other nodes that a peer runs on this node. Their {@code PeerLocator},
-   * which maps peers to nodes, may not list the peer.
+   * Starts announcing to the other nodes that a peer runs on this node. Those nodes may need the
+   * announcement because their {@code PeerLocator}, which maps peers to nodes, might not list the
+   * peer.
    */
   public synchronized void announce(String group, PeerId peer) {
     stopAnnouncing(group, peer);

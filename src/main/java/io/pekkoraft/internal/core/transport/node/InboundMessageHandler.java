@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Validates the messages that arrive from other nodes, and dispatches them to the local peers (Raft
- * group members), {@link InboundRequests}, {@link OutboundRequests} or the failure detector. {@link
- * RaftNode} passes every received message to this class.
+ * group members), {@link InboundRequests}, {@link OutboundRequests}, the failure detector or the
+ * listener of a service. A <em>service</em> is a handler that other nodes address by its name (see
+ * {@code NodeService}). {@link RaftNode} passes every received message to this class.
  *
  * <p>A message is dropped and counted if it does not come from the known address of its sender, or
  * if its receiver does not run on this node. The known addresses come from {@link PeerAddresses},
@@ -45,8 +46,8 @@ import org.slf4j.LoggerFactory;
  *       own group and that group's discovery service. For other groups and services, it is treated
  *       as a newcomer.
  *   <li>A <em>newcomer</em> is a node whose address is not known at all. With {@code
- *       pekko-raft.node.accept-newcomers} on, it may send pings, requests and announcements of its
- *       peers. Otherwise it may only call the services that accept newcomers.
+ *       pekko-raft.node.accept-newcomers} on, it may send pings and requests, and announce which
+ *       peers it runs. Otherwise it may only call the services that accept newcomers.
  * </ul>
  */
 final class InboundMessageHandler {
@@ -214,8 +215,8 @@ final class InboundMessageHandler {
   }
 
   private void onAnnouncement(PeerAnnouncement announcement) {
-    // Without accept-newcomers, only the PeerLocator is trusted, so ignore the announcement. Count
-    // it as dropped if its sender is unknown.
+    // Announcements are trusted only with accept-newcomers on, so ignore this one. Count it as
+    // dropped if its sender is unknown.
     if (!acceptNewcomers) {
       if (senderOf(announcement).isEmpty()) {
         dropFromUnknownSender(announcement);

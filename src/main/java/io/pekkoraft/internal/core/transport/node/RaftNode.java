@@ -458,11 +458,11 @@ public final class RaftNode implements Extension {
   /**
    * Sends a client request to a peer on another node.
    *
-   * <p>Groups that have the same name differ in their id, which is chosen when a group is
-   * bootstrapped. If this node runs a peer of the group, the request carries that id, so that a
-   * peer of a different group with the same name rejects the request. Such a peer still answers
-   * {@code Explain}, the request for a peer's diagnostics, so that operators can find the
-   * misconfiguration.
+   * <p>Each group has an id, which is chosen when the group is bootstrapped and distinguishes it
+   * from other groups with the same name. If this node runs a peer of the group, the request
+   * carries the group's id, so that a peer of a different group with the same name rejects the
+   * request. Such a peer still answers {@code Explain}, the request for a peer's diagnostics, so
+   * that operators can find the misconfiguration.
    *
    * <p>If the other node cannot be reached or restarts in the meantime, the future completes
    * without waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a {@code

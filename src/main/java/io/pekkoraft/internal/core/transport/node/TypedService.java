@@ -16,9 +16,9 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * A request-reply service between nodes, with one request type and one reply type. Each node
- * creates an instance with the same name, which both answers the requests of other nodes and sends
- * requests to them. For example, {@code RemovalGuard} uses such a service to ask each node which
- * sharded entity types it runs.
+ * creates an instance with the same name. That instance both answers the requests of other nodes
+ * and sends requests to them. For example, {@code RemovalGuard} uses such a service to ask each
+ * node which sharded entity types it runs.
  *
  * <p>Requests and replies are serialized as CBOR. They carry the sender's logical clock, so that
  * the event store (the library's replicated Pekko Persistence journal) orders the receiver's later
@@ -26,8 +26,8 @@ import org.apache.pekko.pattern.StatusReply;
  * {@code byte[]}, the reply is bulk data: it is sent unencoded, and the logical clock is not
  * exchanged.
  *
- * <p>This class is meant for administrative requests. It starts an additional timer for each call,
- * which would be too expensive for writes. Thread-safe.
+ * <p>This class is meant for administrative requests. It starts its own timer for the timeout of
+ * each call, which would be too expensive for writes to the event store. Thread-safe.
  *
  * @param <Q> the type of the request
  * @param <R> the type of the reply

@@ -98,7 +98,10 @@ public final class ClientMessageFormat {
           Map.entry("explanation", Explanation.class),
           Map.entry("raft-status", RaftStatusValue.class));
 
-  /** The type names of replies that carry a state machine's result. */
+  /**
+   * The type names of replies that carry a state machine's result in the form that Pekko
+   * Serialization has written.
+   */
   private static final Set<String> RESULT_TYPE_NAMES = Set.of("result", "result-with-index");
 
   private static final ObjectMapper CBOR = ClientMessageCbor.mapper();

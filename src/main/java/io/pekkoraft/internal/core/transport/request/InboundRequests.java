@@ -217,7 +217,8 @@ public final class InboundRequests {
    * name. It is also rejected if the local peer is a leftover of a group that has already been
    * deleted on the requesting node.
    *
-   * @param onRequestType receives the class of the command or query before this method returns
+   * @param onRequestType receives the class of the command or query before this method returns, if
+   *     the request is passed to the peer
    * @return the future reply, or empty if the peer does not run on this node
    */
   private Optional<? extends CompletionStage<?>> askPeer(

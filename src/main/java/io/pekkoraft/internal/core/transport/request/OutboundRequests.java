@@ -261,7 +261,8 @@ public final class OutboundRequests {
    * Completes the request that a reply answers. If the reply is only an earlier part of a reply in
    * several parts, the part is passed to the requester and the request stays in flight.
    *
-   * @param onMalformed called if the reply to a request in flight cannot be deserialized
+   * @param onMalformed called if the reply to a request in flight cannot be deserialized or has an
+   *     unexpected type
    * @return true if the request was in flight
    */
   public boolean onReply(Address node, Reply reply, Consumer<Exception> onMalformed) {

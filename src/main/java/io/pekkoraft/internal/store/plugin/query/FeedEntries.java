@@ -37,8 +37,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * @param isListed true if the readers are shown in the node's status. See {@link
  *     NodeReaders#open(FeedQuery, boolean)}
  * @param hasHeld true if the streams include deleted events that the store retains because a
- *     projection has not processed them yet. A stream that a projection runs normally includes
- *     these events even if this is false
+ *     projection has not processed them yet. Even if this is false, a stream normally includes
+ *     these events when a projection runs it
  */
 record FeedEntries(
     NodeReaders readers,

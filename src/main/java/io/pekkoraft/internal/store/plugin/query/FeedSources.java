@@ -29,9 +29,9 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Creates the streams of deserialized values behind the queries of the read journal and the durable
- * state store. Each query reads one or more {@link Feed}s, such as all events with one tag. Callers
- * pass <em>local</em> names of tags, entity types and persistence ids. This class qualifies them
- * with the plugin's namespace, which separates the data of different tenants.
+ * state store. Most queries read one or more {@link Feed}s, such as all events with one tag.
+ * Callers pass <em>local</em> names of tags, entity types and persistence ids. This class qualifies
+ * them with the plugin's namespace, which separates the data of different tenants.
  *
  * <p>An <em>entry</em> of a feed is an event, the latest change of a durable state, or a
  * persistence id. One entry can yield several values, because an event adapter may split an event

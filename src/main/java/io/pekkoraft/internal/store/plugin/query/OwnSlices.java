@@ -21,8 +21,8 @@ import java.util.Map;
  */
 final class OwnSlices {
   /**
-   * The offset up to which each slice has been processed. The key is the entity type, including the
-   * tenant's namespace prefix, and the array is indexed by slice. The offset is {@code
+   * The offset up to which each slice has been processed. The key is the entity type as {@link
+   * FeedIndex#typeOf} returns it, and the array is indexed by slice. The offset is {@code
    * Long.MAX_VALUE} for a slice that the instance does not own.
    */
   private final Map<String, long[]> processedTo = new HashMap<>();

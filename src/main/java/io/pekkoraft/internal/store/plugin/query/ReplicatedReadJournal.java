@@ -34,9 +34,10 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * The read journal of the event store, which implements Pekko's Java query interfaces. Each query
- * reads the stored events or persistence ids through {@link FeedSources}. Deserialization and event
- * adapters run inside the query's stream.
+ * The read journal of the event store (this library's replicated storage for persistent actors). It
+ * implements Pekko's Java query interfaces. The queries that return a stream read the stored events
+ * or persistence ids through {@link FeedSources}. Deserialization and event adapters run inside the
+ * query's stream.
  */
 final class ReplicatedReadJournal implements RaftReadJournal {
   private final ExtendedActorSystem system;

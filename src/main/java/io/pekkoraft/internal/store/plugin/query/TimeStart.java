@@ -99,9 +99,9 @@ record TimeStart(
   }
 
   /**
-   * Returns an offset such that all higher offsets were assigned at or after the start time. The
-   * result is higher than {@link #after} if a clock was set back, because writes with a time before
-   * the start time may then follow writes with a later time.
+   * Returns an offset such that {@link #includes} treats all higher offsets as assigned at or after
+   * the start time. The result can be higher than {@link #after} if a clock was set back, because
+   * writes with a time before the start time may then follow writes with a later time.
    */
   long lastBefore() {
     var last = importedTo();

@@ -1,5 +1,5 @@
 /**
- * The replicated snapshot store, which implements Pekko's {@code SnapshotStore} on top of the event
- * store.
+ * The replicated snapshot store, which implements Pekko's {@code SnapshotStore}. It keeps an
+ * entity's snapshots in the same Raft group as the entity's events.
  */
 package io.pekkoraft.internal.store.plugin.snapshot;

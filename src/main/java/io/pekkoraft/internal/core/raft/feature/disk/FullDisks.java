@@ -21,11 +21,11 @@ import java.util.TreeSet;
  * (this library's replicated Pekko Persistence journal). Followers report their disks through
  * {@link FullDiskReports}.
  *
- * <p>While the peers with free space form a quorum, the leader stops sending entries to followers
- * with a full disk, and transfers leadership if its own disk is full. Without such a quorum, the
- * group's writer (the event store's actor that proposes all writes) rejects all writes except those
- * that delete data. The followers with a full disk then receive entries again, because they can
- * free space only by applying the entries that delete data.
+ * <p>While the peers that respond and have free space form a quorum, the leader stops sending
+ * entries to followers with a full disk, and transfers leadership if its own disk is full. If a
+ * quorum needs a peer with a full disk, the group's writer (the event store's actor that proposes
+ * all writes) rejects all writes except those that delete data. The followers with a full disk then
+ * receive entries again, because they can free space only by applying the entries that delete data.
  */
 public final class FullDisks implements PeerFeature {
   /**

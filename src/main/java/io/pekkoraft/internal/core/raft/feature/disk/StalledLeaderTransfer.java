@@ -8,9 +8,9 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
 
 /**
  * Starts a leadership transfer as soon as the {@link DiskStallDetector} finds that the leader's own
- * disk has stopped completing writes. The followers could still commit entries without the leader's
- * disk, but the leader would have to reject commands once too many entries are waiting to be
- * written.
+ * disk has stopped completing writes. The group could still commit entries that a majority has
+ * stored without the leader's disk, but the leader would have to reject commands once too many
+ * entries are waiting to be written.
  */
 public record StalledLeaderTransfer(
     DiskStallDetector detector, TransferTargets successors, LeadershipTransfer transfer)

@@ -16,11 +16,11 @@ import java.util.OptionalLong;
  * a crash.
  *
  * <p>In the Raft paper, the followers would wait for a whole election timeout. Here a follower asks
- * its node's failure detector to watch the leader. When the detector reports that the leader has
- * stopped, the follower waits until its lease promise (its promise to the leader not to vote for a
- * limited time) has expired, and then shortens its timeout through {@link StaggeredElection}. The
- * detector does not report a leader that is only slow or disconnected, so in that case the follower
- * relies on its normal election timer.
+ * its {@code PeerFailureDetector} to watch the leader. When the detector reports that the leader
+ * has stopped, the follower waits until its lease promise (its promise to the leader not to vote
+ * for a limited time) has expired, and then shortens its timeout through {@link StaggeredElection}.
+ * The detector does not report a leader that is only slow or disconnected, so in that case the
+ * follower relies on its normal election timer.
  */
 public final class LeaderWatch implements PeerFeature {
   private final PeerContext context;
@@ -59,7 +59,10 @@ public final class LeaderWatch implements PeerFeature {
     handlers.add(PeerDown.class, this::onPeerDown);
   }
 
-  /** Starts to watch the leader as soon as the failure detector knows the uid of its process. */
+  /**
+   * Starts to watch the leader as soon as the failure detector knows the leader's uid (see {@link
+   * Watched}).
+   */
   @Override
   public void onPeerMessage(PeerMessage message) {
     if (watched.isEmpty() && message instanceof FromLeader) {

@@ -131,8 +131,8 @@ public final class NotificationPolls implements PeerFeature {
       answer(poll);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
       // Allow twice as many polls as the limit in open(), because open() may admit more subscribers
-      // than that limit. It counts only the waiting polls, and misses the subscribers that are
-      // between two polls.
+      // than that limit. That method counts only the waiting polls, and misses the subscribers that
+      // are between two polls.
       refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
       waiting.add(poll);

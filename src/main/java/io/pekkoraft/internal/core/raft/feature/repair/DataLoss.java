@@ -38,8 +38,8 @@ public final class DataLoss implements PeerFeature {
   private boolean wasSnapshotLost;
 
   /**
-   * Initializes the feature from the peer's recovered state, and publishes a {@code DataLost} event
-   * if the recovery has found a loss.
+   * Takes the initial losses from the peer's recovered state, and publishes a {@code DataLost}
+   * event if the recovery has found a loss.
    */
   public DataLoss(Recovered recovered, PeerState state, RaftEventLog events) {
     this.state = state;
@@ -94,8 +94,8 @@ public final class DataLoss implements PeerFeature {
 
   /**
    * Marks the peer as complete again, after its log has been repaired. The peer may vote without
-   * waiting for the mark to be durable: the journal stores events in order, so a later vote becomes
-   * durable only after the mark.
+   * waiting for the mark to be durable: the journal stores its writes in order, so a later vote
+   * becomes durable only after the mark.
    */
   void logRepaired() {
     isIncomplete = false;

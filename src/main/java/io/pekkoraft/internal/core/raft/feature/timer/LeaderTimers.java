@@ -20,9 +20,10 @@ import java.time.Duration;
 import org.slf4j.event.Level;
 
 /**
- * The leader's feature that fires the timers of the state machine. For each timer that is due, the
- * leader appends a log entry, and every peer applies the timer's command when it applies that
- * entry. A single Pekko actor timer wakes the leader when the earliest timer is due.
+ * The leader's {@link PeerFeature} that fires timers, which are commands that the state machine has
+ * scheduled for later. For each timer that is due, the leader appends a log entry, and every peer
+ * applies the timer's command when it applies that entry. A single Pekko actor timer wakes the
+ * leader when the earliest timer is due.
  *
  * <p>A timer is due either at an instant of the wall clock or after a delay. Delays are measured in
  * the group's <em>elapsed time</em>, which is the time that its leaders have measured with their

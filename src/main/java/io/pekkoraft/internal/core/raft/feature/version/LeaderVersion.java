@@ -139,8 +139,8 @@ public final class LeaderVersion implements PeerFeature {
   /**
    * Returns whether the leader of a new group is still waiting for the other founding members to
    * report their versions. The leader waits for at most one election timeout. It accepts no
-   * commands meanwhile, because a new group has version 1 in effect until the leader raises it, so
-   * the commands would be applied by the rules of version 1.
+   * commands meanwhile, because they would be applied by the rules of the older version that is
+   * still in effect.
    */
   private boolean awaitsFounders() {
     return isFounding && !hadTimeForReports();

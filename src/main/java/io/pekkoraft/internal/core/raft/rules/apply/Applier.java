@@ -143,7 +143,7 @@ public final class Applier<State> {
    * @param result the result for the client, or null if there is no result
    * @param failure the exception for the client, or null if there is no failure
    * @param commandType the class of the command, which declares the type of {@code result}. It is
-   *     {@code Command} itself if the result does not come from the state machine
+   *     {@code Command} itself unless the command handler returned the result for this entry
    */
   public record Outcome(Object result, RuntimeException failure, Class<?> commandType) {
     static final Outcome NOTHING = new Outcome(null, null);
@@ -297,8 +297,8 @@ public final class Applier<State> {
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
   /**
-   * Returns the entry at which the last call of {@link #applyCommitted} failed, or empty if that
-   * call did not fail.
+   * Returns the entry at which the last call of {@link #applyCommitted} failed. Returns empty if
+   * that call did not fail, or if a snapshot has been restored since.
    */
   public Optional<FailedEntry> failedEntry() {
     return failedEntry;

@@ -67,8 +67,8 @@ public interface CommandCodec {
 
   /**
    * Returns a codec that encodes exactly as release 0.3.0 of this library did: it writes {@code
-   * CborSerializable} values with Pekko's {@code jackson-cbor} serializer, and rejects every value
-   * that has no serializer binding.
+   * CborSerializable} values with Pekko's {@code jackson-cbor} serializer, and requires a
+   * serializer binding even for results.
    *
    * <p>Applying a log entry can serialize values, such as the command's result, and a failure to do
    * so changes the outcome. The entries that a leader of release 0.3.0 appended are therefore

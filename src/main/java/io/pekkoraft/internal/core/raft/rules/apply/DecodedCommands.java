@@ -7,9 +7,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of deserialized commands on the leader, which saves a second deserialization of each
- * command. Before the leader appends a command, it deserializes the command's bytes to check that
- * they are readable. The resulting object is kept here until the {@link Applier} applies the entry.
+ * A cache of deserialized commands on the leader. Before the leader appends a command of the
+ * application, it deserializes the command's bytes to check that they are readable. The resulting
+ * object is kept here until the {@link Applier} applies the entry, which saves a second
+ * deserialization.
  *
  * <p>The cache never holds the object that the client submitted, because that object may differ
  * from what the followers deserialize.

@@ -41,11 +41,13 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
   }
 
   /**
-   * Serializes the values that a command's effect publishes. Every peer does this when it applies
-   * the command, because a subscriber may request the values from that peer later.
+   * Serializes the values that a command publishes. Every peer does this when it applies the
+   * command, because a subscriber may request the values from that peer later.
    *
-   * @throws UndeliverableException if a value cannot be serialized, or the values exceed {@link
-   *     #MAX_BYTES}
+   * @throws UndeliverableException if a value cannot be serialized and the other peers are expected
+   *     to fail in the same way, or if the values exceed {@link #MAX_BYTES}
+   * @throws CannotApplyException if a value cannot be serialized for a reason that depends on this
+   *     process, such as a missing class
    */
   public static SerializedNotification of(LogIndex index, List<Object> values, CommandCodec codec) {
     var published =

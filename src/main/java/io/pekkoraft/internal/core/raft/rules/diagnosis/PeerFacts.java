@@ -66,7 +66,7 @@ public record PeerFacts(
   /**
    * The facts that are available only while a peer is the leader.
    *
-   * @param silentFor the time since the last reply of each follower
+   * @param silentFor for each follower, the time since it last answered a new round of heartbeats
    * @param firstIndexOfTerm the index of the first entry of the leader's term
    * @param pendingCommands the number of commands to which the leader has not replied yet
    * @param successor the transfer target, or empty if no leadership transfer is in progress

@@ -13,12 +13,13 @@ import java.util.stream.Stream;
  * once for each group in health and status reports.
  *
  * <p>Two problems are identical if they concern the same peer and nodes, and have the same text
- * apart from measured values.
+ * apart from numbers of milliseconds or log entries.
  */
 public final class SameProblems {
   /**
-   * Matches the measured values in a problem's text, such as "250 ms". They are ignored in the
-   * comparison, because they differ from group to group even if the cause is the same.
+   * Matches the numbers of milliseconds or log entries in a problem's text, such as "250 ms". They
+   * are ignored in the comparison, because they differ from group to group even if the cause is the
+   * same.
    */
   private static final Pattern MEASURED = Pattern.compile("\\d+ (ms|entries)");
 

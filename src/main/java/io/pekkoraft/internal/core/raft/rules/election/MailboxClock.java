@@ -31,17 +31,17 @@ public final class MailboxClock {
    * Creates a clock that does not report late timers.
    *
    * @param nanoTime a monotonic clock, in nanoseconds
-   * @param grace how late a timer may be before the clock stops. This should be the usual delay of
-   *     a timer on an idle machine
+   * @param grace how late a timer may be before the clock stops. This should be the usual lateness
+   *     of a timer on an idle machine
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace) {
     this(nanoTime, grace, delayNanos -> {});
   }
 
   /**
-   * Creates a clock that reports each late timer to a callback.
+   * Creates a clock that reports to a callback each timer that is late by more than {@code grace}.
    *
-   * @param onLateTimer receives the amount by which a timer's delay exceeded {@code grace}, in
+   * @param onLateTimer receives the amount by which a timer's lateness exceeded {@code grace}, in
    *     nanoseconds
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace, LongConsumer onLateTimer) {

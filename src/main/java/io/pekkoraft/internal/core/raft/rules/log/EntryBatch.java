@@ -233,8 +233,8 @@ public final class EntryBatch implements Iterable<LogEntry> {
       return to;
     }
     // The exclusive end is the last slot that starts at or before the limit, because each entry
-    // ends where the next entry starts. Without an exact match, that is the slot before the
-    // insertion point, which is -found - 1.
+    // ends where the next entry starts. Without an exact match, the insertion point is -found - 1,
+    // and the exclusive end is the slot before it.
     var found = Arrays.binarySearch(starts, from, to, (int) limit);
     return found >= 0 ? found : -found - 2;
   }

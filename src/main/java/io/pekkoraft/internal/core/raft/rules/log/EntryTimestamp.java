@@ -10,9 +10,9 @@ package io.pekkoraft.internal.core.raft.rules.log;
  * timestamp if the timer was set for a wall-clock instant.
  *
  * @param elapsedMillis the time that the group's successive leaders have measured with their
- *     monotonic clocks, in milliseconds (see {@code ElapsedClock}). Timer delays and session expiry
- *     are based on this time. It never decreases from one entry to the next, and never advances
- *     faster than those clocks
+ *     monotonic clocks, in milliseconds (see {@code ElapsedClock}). The delays of a state machine's
+ *     timers and the expiry of client sessions are based on this time. It never decreases from one
+ *     entry to the next, and never advances faster than those clocks
  * @param wallMillis the leader's wall-clock time, in milliseconds since 1970. It may jump forward
  *     or backward
  */

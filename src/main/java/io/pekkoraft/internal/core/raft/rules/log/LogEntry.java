@@ -55,17 +55,17 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      */
     SKIP(7),
     /**
-     * Fires a timer of the state machine, which applies the command that the state machine has
-     * scheduled with that timer. The entry does nothing if an earlier entry has cancelled or
-     * restarted the timer.
+     * Fires a timer of the state machine. Applying this entry runs the command that the state
+     * machine has scheduled with that timer. The entry does nothing if an earlier entry has
+     * cancelled or restarted the timer.
      */
     TIMER(8),
     /**
      * Carries only a timestamp. The delays of the state machine's timers are measured with a clock
      * that continues from the last timestamp in the log after a restart (see {@code ElapsedClock}).
      * The time between that timestamp and the restart is not counted, so a pending timer fires that
-     * much later. To keep this time short, the leader appends such entries while a timer is
-     * pending.
+     * much later. To keep this time short, the leader appends such entries while a timer that was
+     * started with a delay is pending.
      */
     CLOCK(9),
     /**

@@ -52,8 +52,8 @@ public final class Progress {
   private LogIndex next;
 
   /**
-   * True if a probe is in flight. Unless {@link #isProbeLarge} is set, each heartbeat clears this
-   * flag, so that a lost probe is sent again.
+   * True if a probe is in flight. Unless {@link #isProbeLarge} is set, {@link #heartbeat} clears
+   * this flag, so that a lost probe is sent again.
    */
   private boolean isProbeSent;
 
@@ -263,11 +263,12 @@ public final class Progress {
 
   /**
    * Allows the leader to send the probe again, because the previous probe may have been lost. The
-   * leader calls this method for each heartbeat.
+   * leader calls this method before it sends the heartbeat of each interval.
    *
    * <p>A probe with at least {@link #BULK_BYTES} of entries is not repeated, because the copies
    * would saturate a slow link. The heartbeat then serves as the probe: it carries the same
-   * previous position, which the follower accepts or rejects.
+   * previous position ({@code prevLogIndex} and {@code prevLogTerm}), which the follower accepts or
+   * rejects.
    */
   public void heartbeat() {
     isProbeSent = isProbeSent && isProbeLarge;

@@ -47,7 +47,7 @@ public final class SessionTable {
    */
   private static final SessionLimits INITIAL_LIMITS = new SessionLimits(1, 1, 1, 1);
 
-  /** The sessions, least recently used first: each lookup moves a session to the end. */
+  /** The sessions, least recently used first: each {@code get} moves a session to the end. */
   private final Map<SessionId, Session> byLastUsed = new LinkedHashMap<>(16, 0.75f, true);
 
   private SessionLimits limits;

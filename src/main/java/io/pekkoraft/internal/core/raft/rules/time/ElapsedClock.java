@@ -35,9 +35,9 @@ public final class ElapsedClock {
   }
 
   /**
-   * Sets this clock to {@code elapsedMillis}, the last entry timestamp in the log, even if that
-   * moves the clock backward. The deadlines of timers are computed from the timestamps in the log,
-   * so a clock that stayed ahead of these timestamps would fire the timers too early.
+   * Sets this clock to {@code elapsedMillis}, the last entry timestamp in the log or in a snapshot,
+   * even if that moves the clock backward. The deadlines of timers are computed from the timestamps
+   * in the log, so a clock that stayed ahead of these timestamps would fire the timers too early.
    */
   public void continueFrom(long elapsedMillis) {
     stampMillis = elapsedMillis;

@@ -24,8 +24,8 @@ public record Timer(
   public enum Clock {
     /**
      * The group's elapsed time, a monotonic time that each leader writes into its log entries and
-     * that the next leader continues (see {@link ElapsedClock}). The deadline is this time in the
-     * entry of the command that started the timer, plus the timer's delay.
+     * that the next leader continues (see {@link ElapsedClock}). The deadline is the timer's delay
+     * plus the elapsed time of the log entry whose command started the timer.
      */
     ELAPSED,
     /** The leader's wall clock. The deadline is an instant, in milliseconds since 1970. */

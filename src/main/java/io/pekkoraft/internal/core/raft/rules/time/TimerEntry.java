@@ -10,9 +10,9 @@ import java.util.Optional;
 /**
  * The content of the log entry that fires a {@link Timer}, which a state machine has started in
  * order to have a command applied later. When the leader appends this entry, the log may already
- * contain commands that it has not applied yet and that will cancel or restart the timer. The entry
- * must then have no effect. It therefore identifies the timer both by its name and by {@code
- * startedAt}, the log index of the command that started it.
+ * contain unapplied commands that will cancel or restart the timer. The entry must then have no
+ * effect. The entry therefore identifies the timer both by its name and by {@code startedAt}, the
+ * log index of the command that started the timer.
  *
  * <p>Each peer serializes the timer's command itself when the timer starts, and these copies can
  * differ. For example, {@code Set.of("a", "b")} can have a different order in each JVM, so a
