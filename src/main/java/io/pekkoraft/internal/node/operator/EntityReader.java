@@ -154,9 +154,10 @@ public final class EntityReader {
     var kind = filter.tag.isPresent() ? Feed.Kind.EVENTS_BY_TAG : Feed.Kind.ALL_EVENTS;
     var feed = new Feed(kind, namespace.qualify(filter.tag.orElse("")));
     var search = new EventSearch(PluginStore.get(system), feed, filter.since, filter.until);
-    return search
-        .run(afterOffset, limit, system)
-        .thenApplyAsync(events -> new FoundEvents(events, search.next()), callbacks);
+    return forCaller(
+        search
+            .run(afterOffset, limit, system)
+            .thenApply(events -> new FoundEvents(events, search.next())));
   }
 
   /**
