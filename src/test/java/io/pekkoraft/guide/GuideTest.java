@@ -260,12 +260,16 @@ class GuideTest {
         .isEqualTo(new Accounts.Balance(100));
   }
 
-  @Test
-  @DisplayName("the settings of a node in persistence.md are those that the sample runs with")
-  void nodeSettings() throws IOException {
+  @ParameterizedTest
+  @CsvSource({
+    "docs/journal/persistence.md, application.conf",
+    "docs/raft/on-the-cluster.md, scheduler.conf"
+  })
+  @DisplayName("the documented settings of a node are those that a sample runs with")
+  void nodeSettings(Path page, String sampleFile) throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(Path.of("docs/journal/persistence.md"), "hocon").get(0);
-    var sample = Path.of("samples", "src", "main", "resources", "application.conf");
+    var documented = codeBlocks(page, "hocon").get(0);
+    var sample = Path.of("samples", "src", "main", "resources", sampleFile);
     assertThat(
             ConfigFactory.parseString(Files.readString(sample))
                 .withFallback(node)

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.DisplayName;
@@ -26,15 +27,16 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the examples of docs/operations/command-line.md, and parses every pekko-raft command in
- * docs/.
+ * docs/ and in the README of the samples.
  */
 @FullTier
 class CommandLineDocTest {
   private static final String PROMPT = "$ pekko-raft ";
+  private static final Path SAMPLES = Path.of("samples/README.md");
   private static final String CODE_FENCE = "```";
   private static final Pattern COMMAND =
       Pattern.compile(
-          "(?m)(?:^ *|`)(?:pekko-raft|java -jar target/pekko-raft\\.jar) ([a-z][^`\n#>]*)");
+          "(?m)(?:^ *|`)(?:pekko-raft|java -jar (?:\\.\\./)?target/pekko-raft\\.jar) ([a-z][^`\n#>]*)");
 
   @TempDir private Path data;
 
@@ -116,10 +118,10 @@ class CommandLineDocTest {
   }
 
   @Test
-  @DisplayName("every pekko-raft command in docs/ is parsed without an error")
+  @DisplayName("every pekko-raft command in the pages is parsed without an error")
   void documentedCommandsAreValid() throws IOException {
     var commands = new ArrayList<String>();
-    try (var files = Files.walk(Path.of("docs"))) {
+    try (var files = Stream.concat(Files.walk(Path.of("docs")), Stream.of(SAMPLES))) {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         var text = Files.readString(file).replaceAll("\\\\\n *", "");
         text = text.replace("$before", "2027-01-31T14:05:00Z"); // The tutorial's shell variable.
