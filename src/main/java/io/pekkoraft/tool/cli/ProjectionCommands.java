@@ -224,7 +224,7 @@ final class ProjectionCommands {
                   ctl.println(
                       "The projection holds back "
                           + BackupCommand.count(it.events(), "deleted event")
-                          + " that it has not processed yet. The oldest deletion was at "
+                          + ", because it has not caught up. The oldest deletion was at "
                           + it.since().truncatedTo(ChronoUnit.SECONDS)
                           + "."));
     }

@@ -42,6 +42,8 @@ final class ReleaseOutvotedCommand extends CtlCommand.Subcommand {
                     : node
                         + " will delete "
                         + released.directories()
-                        + " once the group of each directory has a quorum of undamaged replicas."));
+                        + " once the group of each directory has a quorum of undamaged replicas"
+                        + " and, unless disk space is short, the node has copied its replica"
+                        + " again."));
   }
 }

@@ -36,7 +36,8 @@ class CommandLineDocTest {
   private static final String CODE_FENCE = "```";
   private static final Pattern COMMAND =
       Pattern.compile(
-          "(?m)(?:^ *|`)(?:pekko-raft|java -jar (?:\\.\\./)?target/pekko-raft\\.jar) ([a-z][^`\n#>]*)");
+          "(?m)(?:^ *|`)(?:pekko-raft|java -jar (?:\\.\\./)?target/pekko-raft\\.jar) ([a-z][^`\n"
+              + "#>]*)");
 
   @TempDir private Path data;
 

@@ -87,14 +87,14 @@ public record ClockStatus(
       case OUTVOTED ->
           Optional.of(
               skew
-                  + "The node uses the time of the majority of the nodes instead. Correct its"
-                  + " clock, and run NTP.");
+                  + "The node uses the time of the majority of the storing nodes instead. Correct"
+                  + " its clock, and run NTP.");
       case JUMPED ->
           Optional.of(
               uncertain
-                  + ", because the time on which the majority of the nodes agrees has jumped. If"
-                  + " the new time is wrong, correct the clocks; otherwise the new time is trusted"
-                  + " after "
+                  + ", because the time on which the majority of the storing nodes agrees has"
+                  + " jumped. If the new time is wrong, correct the clocks; otherwise the new time"
+                  + " is trusted after "
                   + ClusterClock.SETTLING_TIME.toMinutes()
                   + " minutes.");
       case UNCONFIRMED ->

@@ -34,8 +34,8 @@ public record StandbyStatus(
   /**
    * The status of one node of the standby, according to its latest report.
    *
-   * @param asOf the time up to which the node has all writes, or empty if the node's restored data
-   *     is incomplete
+   * @param asOf the time up to which the node has all writes of its Raft groups, or empty if the
+   *     node's restored data is incomplete or corrupt
    * @param lagSeconds the number of seconds from {@code asOf} until now. The lag also grows if the
    *     archive itself receives no new segments
    */
@@ -103,7 +103,8 @@ public record StandbyStatus(
     if (isFrozen && !isPromoted) {
       problems.add(
           "A promotion has started, but not completed. Repeat `pekko-raft backup promote`, or"
-              + " abandon the promotion: delete the object standby/frozen from the archive, and run"
+              + " abandon the promotion: delete the object standby/frozen from the archive (or from"
+              + " the --coordination location, if the standby has one), and run"
               + " `pekko-raft ctl open --force` on the former cluster.");
     }
     if (nodes.size() < expectedNodes) {

@@ -67,7 +67,7 @@ public final class Quarantine {
      */
     public String problem() {
       return "A replica in its event store is being copied again from another node, because the"
-          + " replica's files are damaged: "
+          + " replica's files are marked as damaged: "
           + reason
           + ". If this problem persists, start any node that is down, keep the damaged files in ["
           + name
@@ -148,8 +148,8 @@ public final class Quarantine {
     return damageOf(database)
         .map(
             reason ->
-                "A replica in its event store has stopped, because the replica's files are damaged:"
-                    + " "
+                "A replica in its event store has stopped, because the replica's files are marked"
+                    + " as damaged: "
                     + reason
                     + ". See "
                     + GUIDE

@@ -76,7 +76,8 @@ class ReplicaFormatsTest {
         "store/checkpoint/1",
         new Checkpoint("g", PeerId.of("p1"), 17, Checkpoint.Purpose.COPY, RECORD_OF_COPY, files));
     for (var name : List.of("../1.sst", "/CURRENT", "DAMAGED", "")) {
-      assertThatThrownBy(() -> new StoredFile(name, 1, 0)).hasMessageContaining("has no file");
+      assertThatThrownBy(() -> new StoredFile(name, 1, 0))
+          .hasMessageContaining("database file is invalid");
     }
   }
 }

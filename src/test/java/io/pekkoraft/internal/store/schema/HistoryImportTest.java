@@ -63,7 +63,7 @@ class HistoryImportTest {
     var events = TestEvents.append(ID, 1, 1).events();
 
     assertThatThrownBy(() -> store.execute(Append.imported(ID, events, List.of(LAST))))
-        .hasMessageContaining("ahead");
+        .hasMessageContaining("is too high");
     assertThatThrownBy(() -> Append.imported("A|2", events, List.of(LAST)))
         .hasMessageContaining("slice");
   }
