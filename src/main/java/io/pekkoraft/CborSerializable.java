@@ -9,8 +9,8 @@ package io.pekkoraft;
  *
  * <p>Only the outermost class needs to implement this interface. Its fields may hold records,
  * sealed interfaces, enums, {@code Optional}, collections, maps and PCollections, all without
- * annotations. The keys of a map may be strings, numbers, enums, UUIDs or times. Sets and maps keep
- * their order. The settings of Pekko's {@code jackson-cbor} serializer apply, including its modules
- * and migrations.
+ * annotations. The keys of a map may be strings, numbers, enums, UUIDs or times. A field that is
+ * declared as {@code Set} or {@code Map} keeps its iteration order. The settings of Pekko's {@code
+ * jackson-cbor} serializer apply, including its modules and migrations.
  */
 public interface CborSerializable {}

@@ -165,9 +165,9 @@ public abstract sealed class RaftException extends RuntimeException {
     /** The reason why a command or read was rejected. */
     public enum Reason {
       /**
-       * The request, or the events or state that result from it, exceed a size limit: {@code
-       * pekko-raft.proposals.max-command-size}, the maximum size of a message between nodes, or the
-       * maximum length of a persistence id or tag.
+       * The request, or the events or state that result from it, exceed a size limit, such as
+       * {@code pekko-raft.proposals.max-command-size} or the maximum length of a persistence id or
+       * tag. The exception's message states the limit.
        */
       TOO_LARGE,
       /**
@@ -287,8 +287,8 @@ public abstract sealed class RaftException extends RuntimeException {
     public enum Reason {
       /**
        * The peers do not have the values that the subscriber needs next. The subscriber was too
-       * slow or subscribed too late, the peers have restarted, or the values could not be
-       * serialized.
+       * slow or subscribed too late, the peers have restarted, or the values were too large or
+       * could not be serialized.
        */
       VALUES_DISCARDED,
       /**
@@ -299,9 +299,9 @@ public abstract sealed class RaftException extends RuntimeException {
       /** The group has not reached the index after which the subscription should begin. */
       NO_SUCH_INDEX,
       /**
-       * No peer has served the subscription for 30 seconds, or the subscriber's actor system is
-       * terminating. The subscriber can resume after the index of the last notification that it
-       * received.
+       * No peer has served the subscription in time, or the subscriber's actor system is
+       * terminating. Once a subscription has started, the time limit is 30 seconds. The subscriber
+       * can resume after the index of the last notification that it received.
        */
       UNAVAILABLE,
       /**

@@ -27,15 +27,15 @@ import org.apache.pekko.annotation.ApiMayChange;
  *     group does not respond
  * @param instances one entry for each key of the projection's {@code ProjectionId}s, sorted by key.
  *     The list omits instances that have been retired, or whose slices other instances have taken
- *     over. Slices that no instance reads are listed at the end, as stopped instances with keys
- *     such as {@code uncovered:Order:512-1023}
+ *     over. Slices that no instance reads are listed at the end, with keys such as {@code
+ *     uncovered:Order:512-1023} and normally with the state {@code STOPPED}
  * @param skipped the number of events that the projection has skipped since it was created or
  *     rebuilt. Setting an offset manually counts as one skip
  * @param partitionOffsets the entries of Pekko's {@code MergeableOffset}, which holds one offset
  *     for each partition of a source such as a Kafka topic. All instances share these entries
  * @param rebuild the rebuild of the view, if one is in progress. The other components of this
- *     record describe the rows that are served to readers, except that {@code state} also covers
- *     the instances of the rebuild
+ *     record describe the rows that are served to readers, except that {@code state} and {@code
+ *     heldBack} also cover the rebuild
  * @param gap whether the projection has missed events. For a view, this refers to the rows that are
  *     served to readers
  * @param heldBack the deleted events that are retained because this projection has not processed
@@ -63,7 +63,7 @@ public record ProjectionStatus(
 
   /**
    * Indicates whether a projection has a gap, that is, whether it has missed events of its source.
-   * A gap is reported until the projection has been rebuilt without a gap.
+   * A gap is normally reported until the projection has been rebuilt without a gap.
    */
   public enum Gap {
     NONE,
@@ -77,17 +77,15 @@ public record ProjectionStatus(
      * in three situations:
      *
      * <ul>
-     *   <li>Events of the projection's source had already been deleted, and the projection was
-     *       allowed to start without them, by {@code RaftProjection.acceptingGap} or by {@code
-     *       pekko-raft ctl rebuild --force}.
+     *   <li>The projection was allowed to start reading a source without some of the source's
+     *       events, typically because those events had already been deleted. {@code
+     *       RaftProjection.acceptingGap} and {@code pekko-raft ctl rebuild --force} allow this.
      *   <li>The projection fills a view, and the view may lack events because the offset was moved.
      *       Either the offset was set manually, or the application chose where the projection
      *       starts, with {@code RaftProjection.withInitialOffset}.
      *   <li>The projection fills a view, and the view lacks events that a retired instance has left
      *       unprocessed.
      * </ul>
-     *
-     * A projection without a view reports no gap in the last two situations.
      */
     ACCEPTED,
     /**

@@ -85,7 +85,7 @@ public final class RaftGroup {
   private final Set<LeaderActor> leaderActors;
 
   /**
-   * Creates the handle to a group that is not a machine group (see {@link #placed}).
+   * Creates a handle for any factory method except {@link #placed}.
    *
    * @param peers the known peers of the group, on all nodes
    * @param ownPeers the peers that {@code guardian}, their parent actor, has spawned in this actor

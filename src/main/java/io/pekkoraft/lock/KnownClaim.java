@@ -5,9 +5,9 @@ import io.pekkoraft.lock.LockProtocol.Status;
 
 /**
  * What the client knows about one claim (one caller's request for a lock). The {@link Claimant}
- * uses it to decide when to renew the claim, and until when it may rely on the lock. That
- * <em>validity period</em> starts at {@code renewedAt}, and is somewhat shorter than the time to
- * live (see {@link TimeToLive}).
+ * uses this record to decide when to renew the claim, and how long the caller may rely on the lock.
+ * That <em>validity period</em> starts at {@code renewedAt}, and is somewhat shorter than the time
+ * to live (see {@link TimeToLive}).
  *
  * <p>The Raft group reports the claim's status in its replies to the claim's commands, and in a
  * notification (a message to its subscribers) when it grants the lock to a waiting claim. Replies

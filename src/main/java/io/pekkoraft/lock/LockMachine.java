@@ -36,10 +36,10 @@ import org.apache.pekko.Done;
  * live, in which no lock is granted. A recovery from a lost quorum also counts as a restore (see
  * {@link CommandContext#restoredAt()}).
  *
- * <p>A standby is a copy of the cluster that is kept up to date from the continuous backup. A
- * planned failover to a standby loses no command, so it does not count as a restore. After such a
- * failover, the claims and their timers continue, and so does an unfinished waiting period from an
- * earlier restore.
+ * <p>A standby is a copy of the cluster that is kept up to date from the continuous backup. An
+ * unforced failover to a standby ({@code backup promote} without {@code --force}) loses no command,
+ * so it does not count as a restore. After such a failover, the claims and their timers continue,
+ * and so does an unfinished waiting period from an earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The maximum number of claims that may wait behind the first claim of a lock. */

@@ -133,8 +133,8 @@ public final class View<R> {
    * older version also does not take part in a rebuild of the view. Readers ignore the version.
    *
    * <p>A projection fails to start if it declares the same version as the newest release that has
-   * run, but different tables or fields. This check cannot detect a change inside an {@code
-   * Object}, a map or a JSON tree, or a change that is made only in a serializer.
+   * run, but different tables or fields. This check cannot detect a change inside an {@code Object}
+   * or a JSON tree, a new key in a map, or a change that is made only in a serializer.
    *
    * @throws IllegalArgumentException if the version is less than 1
    */

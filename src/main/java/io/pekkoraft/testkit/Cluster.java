@@ -801,8 +801,9 @@ public final class Cluster {
   }
 
   /**
-   * Removes all faults, starts all peers, and checks that no peer is the leader five virtual
-   * seconds later. This check is for a group that has lost so many disks that no quorum is left.
+   * Removes the same faults as {@link #recover}, starts all peers, and checks that no peer is the
+   * leader five virtual seconds later. This check is for a group that has lost so many disks that
+   * no quorum is left.
    */
   void requireNoLeader() {
     endFaults();

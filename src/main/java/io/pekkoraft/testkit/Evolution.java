@@ -49,7 +49,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * command starts or cancels timers, or publishes values to subscribers ({@code thenPublish}), a
  * third file lists these effects. A timer is a command that the state machine schedules for later.
  *
- * <p>A state machine's {@linkplain StateMachine#version() version} numbers the revisions of its
+ * <p>A state machine's {@linkplain StateMachine#version() version} identifies the revision of its
  * command handling. The command handler reads the version to apply from {@link
  * CommandContext#version()}. Samples are always replayed with the version with which they were
  * recorded. A release that changes the behavior of a command must therefore raise the version, and

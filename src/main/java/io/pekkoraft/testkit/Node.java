@@ -18,8 +18,8 @@ import scala.concurrent.ExecutionContext;
  * either a peer or a client. After it has been killed, none of its code runs again, and a restart
  * creates a new {@code Node}.
  *
- * <p>All code of a node runs as <em>tasks</em>, such as one run of an actor's mailbox, in the event
- * loop of the {@link World}. A task that cannot run because the node is paused ({@link
+ * <p>The code of a node normally runs as <em>tasks</em>, such as one run of an actor's mailbox, in
+ * the event loop of the {@link World}. A task that cannot run because the node is paused ({@link
  * #pauseUntil}) or busy ({@link #keepBusyUntil}) is <em>parked</em>, and is resubmitted later.
  *
  * <p><em>Virtual time</em> is the true time of the simulation. Each node has its own monotonic

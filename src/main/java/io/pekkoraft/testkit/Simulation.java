@@ -119,8 +119,8 @@ public final class Simulation {
   /**
    * Adds a check at the end of the run that the history of the clients' requests is linearizable,
    * with the state machine as the specification. The history omits the reads that may miss recent
-   * writes: those with the {@code ReadConsistency} levels {@code Stale}, {@code AtLeast} and {@code
-   * Session}.
+   * writes: those with the {@code ReadConsistency} levels {@code Stale} and {@code AtLeast}, and
+   * those sent with {@link SimulatedClient#readInSession}.
    *
    * <p>The check replays the applied commands in log order, including the commands that the state
    * machine has scheduled for itself with {@linkplain io.pekkoraft.Effect#timers() timers}. The

@@ -90,10 +90,13 @@ public final class RestoreTarget {
   /**
    * Sets the number of event groups (the Raft groups among which the event store's entities are
    * divided), from 1 to 1024. The default is the number in the backup. With a different number, the
-   * restore must rewrite the keys of all stored records, which takes longer. The offsets that
-   * projections have stored remain valid, as do the views (read models in the event store), and
-   * queries can continue from their offsets. If the backup is from a cluster without an event
-   * store, calling this method adds an empty event store.
+   * restore must redistribute all stored records among the new groups, which takes longer. The
+   * offsets that projections have stored remain valid, as do the views (read models in the event
+   * store), and queries can continue from their offsets.
+   *
+   * <p>If the backup has no event store, calling this method adds an empty one. However, the
+   * restore rejects the value if the backed-up node ran only Raft groups that the application
+   * spawns itself.
    */
   public RestoreTarget withGroups(int count) {
     return new RestoreTarget(directories, replicas, cluster, peers, Optional.of(count), zones);

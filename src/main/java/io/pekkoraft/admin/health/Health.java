@@ -160,8 +160,8 @@ public class Health implements Extension {
    * is responsible for that problem. The checks then ignore the peer.
    *
    * <p>The library adds this condition ({@code QuorumCondition}) for the groups whose replicas it
-   * places on nodes automatically, such as those of the event store. The condition considers these
-   * groups together, and decides whether a missing quorum makes the node unready.
+   * places on nodes automatically, such as those of the event store. The condition decides whether
+   * a missing quorum in these groups makes the node unready.
    */
   private boolean isLeftToCondition(Explanation peer) {
     return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()

@@ -84,8 +84,8 @@ public final class ClusterRaft implements Extension {
   /**
    * Initializes a state machine like {@link #init(String, Supplier)}, using the given settings.
    *
-   * @param settings the settings of the group, which must specify the same journal and snapshot
-   *     directory as the node's settings
+   * @param settings the settings of the group. They must specify the same snapshot directory and
+   *     the same journal plugin for the Raft log as the node's settings
    */
   public RaftGroup init(
       String name, Supplier<? extends StateMachine<?>> machine, RaftSettings settings) {

@@ -7,8 +7,8 @@ import java.util.Optional;
  * EventRequest.Recover}: the newest snapshot that matches the selection criteria, and the first
  * page of the events after that snapshot.
  *
- * @param repairedAt the offset (position in the order of all writes) of the last administrative
- *     change of the entity's data, such as replacing an event or resetting the sequence numbers, or
- *     0. See {@link EntityInventory#repairedAt}
+ * @param repairedAt the offset (position in the order of all writes) of the entity's last repair,
+ *     or 0. Certain administrative changes count as repairs, such as replacing an event or
+ *     resetting the sequence numbers. See {@link EntityInventory#repairedAt}
  */
 public record LoadedEntity(Optional<SnapshotRecord> snapshot, EventPage page, long repairedAt) {}

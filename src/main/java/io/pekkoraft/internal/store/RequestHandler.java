@@ -43,16 +43,16 @@ import java.util.List;
 
 /**
  * A visitor for {@link EventRequest}s. The code that serves the requests of the event store
- * implements it. The requests are divided into four families. This interface has one method for
- * each family, and the nested interfaces have one method for each kind of request in a family. The
- * visitors for the kinds of {@link ProjectionRequest} are in the projection layer, which is built
- * on top of the store.
+ * implements it. The requests are divided into four families, and this interface has one method for
+ * each family. Three families have a nested interface here, with one method for each kind of
+ * request in the family. The visitors for the fourth family, {@link ProjectionRequest}, are in
+ * {@code ProjectionRequestHandler}, because projections are built on top of the store.
  *
  * <p>The visitor pattern is used because Java 17 cannot check that a chain of {@code instanceof}
  * tests covers a sealed type, but it does check that these interfaces are fully implemented. To add
- * a kind of request, declare its record in one of the families and follow the compiler errors: the
- * record needs a method here, and the family's handler needs an implementation of that method. Then
- * add the kind to {@code RequestFormat}, whose test fails until you do.
+ * a kind of request to one of the three families, declare its record and follow the compiler
+ * errors: the record needs a method here, and the family's handler needs an implementation of that
+ * method. Then add the kind to {@code RequestFormat}, whose test fails until you do.
  *
  * @param <T> the type of the result that the handler produces for a request
  */

@@ -61,10 +61,7 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
         parts.stream().flatMap(part -> part.waiting.stream()).toList());
   }
 
-  /**
-   * Returns true if no position counts as behind. The projection has then processed all entries up
-   * to the target offset.
-   */
+  /** Returns true if no position counts as behind. */
   public boolean isEmpty() {
     return waiting.isEmpty();
   }

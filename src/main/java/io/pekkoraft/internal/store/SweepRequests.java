@@ -20,9 +20,9 @@ public final class SweepRequests {
    * The result of a sweep of one persistence id, which reports whether any deleted data is still
    * stored.
    *
-   * @param isComplete true if the keys of all deleted data have been removed. The value is also
-   *     false while the sweep waits for a projection to process the deletion of the id's durable
-   *     state (Pekko's alternative to events)
+   * @param isComplete true if the keys of all deleted data have been removed, and the sweep is not
+   *     waiting for a projection to process the deletion of the id's durable state (Pekko's
+   *     alternative to events)
    * @param holders the projections for which the sweep is waiting. The list can be empty even if
    *     the sweep is incomplete: the remaining keys may not have fit into one Raft command, or the
    *     progress of the projections may not be known yet

@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * The types that support readers which wait for a view to catch up. A view is a read model that a
  * projection maintains in the event store. An <em>instance</em> is the part of a projection that
- * has one {@code ProjectionId}. Each instance stores its progress as an <em>offset</em>, which is
- * the position of a write in the order of all writes to the event store.
+ * has one {@code ProjectionId}. An instance that reads from the event store saves its progress as
+ * an <em>offset</em>, which is the position of a write in the order of all writes to that store.
  *
  * <p>The <em>writer</em>, which is the actor that serves the requests of an event group (one of the
  * event store's Raft groups) on the leader's node, holds the request of such a reader until it can

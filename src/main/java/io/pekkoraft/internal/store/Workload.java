@@ -14,9 +14,9 @@ public enum Workload {
   /** Small writes, for which the command of a running entity typically waits. */
   WRITE,
   /**
-   * Writes that are so large that encoding them in one step would block a thread that also runs
-   * Raft peers for too long. Requests that replace an event or restore a deleted entity also belong
-   * to this workload, whatever their size.
+   * Writes that are so large that encoding them in one step would take too long on a thread that
+   * also runs Raft peers. Requests that replace an event or restore a deleted entity also belong to
+   * this workload, whatever their size.
    */
   LARGE_WRITE,
   RECOVERY,

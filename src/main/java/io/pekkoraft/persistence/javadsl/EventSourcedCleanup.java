@@ -21,10 +21,10 @@ import org.apache.pekko.persistence.SnapshotMetadata;
  * new EventSourcedCleanup(system).deleteAll("Cart|17", false);
  * }</pre>
  *
- * Stop an actor before you delete data that it needs. Before it deletes data, this class does not
- * check whether the entity can still recover afterward, or whether a projection still needs the
- * data. The command {@code ctl cleanup} of the command-line tool does check whether the entity can
- * still recover.
+ * Stop an actor before you delete data that it needs. This class deletes data without checking
+ * whether the entity can still recover afterward, or whether a projection still needs the data. The
+ * command {@code ctl cleanup} of the command-line tool does check whether the entity can still
+ * recover.
  *
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would

@@ -151,8 +151,8 @@ public final class EventSourcedCleanup {
    * Deletes the old snapshots of a persistence id. Events are kept.
    *
    * @param snapshotsToKeep the minimum number of newest snapshots to keep, at least 1
-   * @param keepAfter a time in milliseconds since the Unix epoch. Snapshots with a later timestamp
-   *     are also kept
+   * @param keepAfter a time in milliseconds since the Unix epoch. Going from newer to older
+   *     snapshots, further snapshots are kept as long as their timestamps are after this time
    * @return the metadata of the oldest remaining snapshot, or empty if the persistence id has no
    *     snapshot
    * @throws IllegalArgumentException if {@code snapshotsToKeep} is less than 1, or {@code

@@ -29,16 +29,16 @@ import java.util.function.UnaryOperator;
  * rows.deleteAll(LINES.byKey().within(orderId));
  * }</pre>
  *
- * <p>If a method needs rows that have not been loaded from the event store yet, it may abort the
+ * If a method needs rows that have not been loaded from the event store yet, it may abort the
  * handler's call. The handler is then called again after the rows have been loaded. After a few
  * aborted calls for one envelope, the method no longer aborts the call, but blocks until the rows
  * are loaded.
  *
  * <p>One call of the handler may read up to 64 MiB, and change up to 32 MiB of keys, rows and index
  * entries. If it exceeds these limits, it fails with an {@link IllegalArgumentException}. The same
- * exception is thrown if a key does not have the table's key type, or if the {@link View} does not
- * declare a table or an index. A row that cannot be deserialized causes an {@link
- * IllegalStateException}.
+ * exception is thrown if a key does not have the table's key type, or if the handler uses a table
+ * or an index that the {@link View} does not declare. A row that cannot be deserialized causes an
+ * {@link IllegalStateException}.
  *
  * @param <R> the row type of the table on which the methods with key parameters operate
  */

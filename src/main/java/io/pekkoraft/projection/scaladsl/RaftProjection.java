@@ -53,8 +53,9 @@ public final class RaftProjection {
    * @param projectionId the id of the instance. Its name must be the name of the view, or the
    *     instance logs an error and stops
    * @param sourceProvider the source, which must give each envelope a distinct offset and preserve
-   *     the order of the envelopes. The instance fails if its source merges several queries, splits
-   *     an event into several envelopes, or reorders or repeats envelopes
+   *     the order of the envelopes. The instance fails if it detects that its source merges several
+   *     queries under one numeric offset, splits an event into several envelopes, or reorders or
+   *     repeats envelopes
    */
   public static <O, E, R> Function1<ViewHandler<E, R>, ExactlyOnceProjection<O, E>> exactlyOnce(
       ProjectionId projectionId, SourceProvider<O, E> sourceProvider, View<R> view) {

@@ -15,8 +15,7 @@ import picocli.CommandLine.Option;
 /**
  * A picocli mixin that lets a subcommand of {@code ctl} read the archive (the continuous backup) of
  * a running cluster directly. The contacted node only reports the archive's location and the
- * cluster's ID. The archive is read on the machine that runs the command, so reading it writes
- * nothing to the node's disk.
+ * cluster's ID. The archive is read on the machine that runs the command.
  */
 final class ClusterArchive {
   @Option(

@@ -212,8 +212,8 @@ public final class RaftStorage {
   }
 
   /**
-   * Returns the names of the other namespaces that contain data, excluding the default namespace
-   * and the reserved namespace of the marks.
+   * Returns the names of the other namespaces that contain data, excluding the reserved namespace
+   * of the marks. The default namespace is found only if one of its ids starts with {@code @}.
    */
   public List<String> otherNamespaces() {
     return list("@")

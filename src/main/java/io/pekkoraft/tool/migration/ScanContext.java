@@ -29,8 +29,9 @@ public final class ScanContext {
   private final DiskTables scratch;
 
   /**
-   * Converts a persistence id of the source to the id under which this library stores the copy.
-   * That id includes the namespace (the name that separates one tenant from the others).
+   * Converts a persistence id of the source to the id under which this library stores the copy. The
+   * stored id includes the namespace (the name that separates one tenant from the others), if there
+   * is one.
    */
   private final UnaryOperator<String> qualify;
 

@@ -42,8 +42,8 @@ final class ClockExchange {
 
   /**
    * The shorter request interval that applies until the cluster clock is initialized, because
-   * writes to the event store wait for that. It also applies for {@link #URGENT_PERIOD} after the
-   * clock has lost its majority of agreeing time sources.
+   * writes to the event store wait for that. It also applies for up to {@link #URGENT_PERIOD} after
+   * the clock has lost its majority of agreeing time sources.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMillis(50);
 
@@ -137,7 +137,7 @@ final class ClockExchange {
    * for a finished batch job. Such a node no longer counts as a time source, because three finished
    * jobs beside three running nodes would otherwise leave no majority.
    *
-   * <p>The result is false for a node that this node has never seen, so that node remains a time
+   * <p>A node that the local node has never seen does not count as stopped, and remains a time
    * source. Otherwise, the first few nodes to start would form a majority on their own, and could
    * agree on a wrong time.
    */

@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a node that runs Raft groups on a Pekko Cluster. This class starts and connects the
- * placement (which assigns the replicas of each group to nodes), the downing provider, the
- * comparison of the nodes' clocks ({@link ClockExchange}), and the health checks. Without Pekko
- * Cluster, the placement runs one replica of each group in this actor system. This class is
- * thread-safe.
+ * The part of a node that runs Raft groups on a Pekko Cluster. This class starts the placement
+ * (which assigns the replicas of each group to nodes) and the comparison of the nodes' clocks
+ * ({@link ClockExchange}). It connects the placement to the downing provider and the health checks.
+ * Without Pekko Cluster, the placement runs one replica of each group in this actor system. This
+ * class is thread-safe.
  *
  * <p>If the application uses the replicated journal, the event store (the storage behind that
  * journal) attaches to the node between the constructor and {@link #startPeers}. A peer (a member

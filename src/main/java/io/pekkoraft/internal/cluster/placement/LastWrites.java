@@ -16,9 +16,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Finds the time of the last write (of an event or a durable state) in the log of a replica that is
- * known to be committed. The replica may be on this node or on another. The lookup works even while
- * the replica's group has no leader.
+ * Searches the log of a replica for the last write (of an event or a durable state) that is known
+ * to be committed, and returns the time of that write. The replica may be on this node or on
+ * another. The lookup works even while the replica's group has no leader.
  *
  * <p>{@link RecoveryOperations} puts this time into the plan for a loss-of-quorum recovery, so that
  * the operator can see how recent the data of the surviving replica is. Such a recovery lets a

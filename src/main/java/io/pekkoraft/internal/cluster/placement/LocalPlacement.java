@@ -92,10 +92,9 @@ public final class LocalPlacement implements Placement {
   @Override
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
-    // Until the table has been read, start only the event groups that are certain to exist: group
-    // 0, and those that already have data. The configuration may wrongly specify more event groups
-    // than the table records. A surplus group that was started would leave its data in the node's
-    // write-ahead log.
+    // Until the table has been read, start only event group 0 and the event groups that already
+    // have data. The configuration may wrongly specify more event groups than the table records. A
+    // surplus group that was started would leave its data in the node's write-ahead log.
     spawnGroups(setup.groups() == 0 ? 0 : Math.max(1, groupsInJournal()));
     var stored =
         StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);

@@ -85,9 +85,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
-   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. A leader
-   * normally does not transfer its leadership to a follower on whose node the actor keeps failing,
-   * but it may do so if those failures happened before this term.
+   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. A leader on
+   * this node normally does not transfer its leadership to a follower on whose node the actor keeps
+   * failing, but it may do so if those failures happened in terms before {@code lastSuccess}.
    */
   private Term lastSuccess = Term.ZERO;
 

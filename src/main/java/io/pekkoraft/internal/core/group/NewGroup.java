@@ -33,9 +33,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  * restored or after the former group has permanently lost its quorum. Creates the snapshot and the
  * journal events with which the founding members (the new group's initial peers) start.
  *
- * <p>The group has a new id, so no peer of the former group can take part in it. A founding member
- * belongs to the new group as soon as its journal contains the events from {@link #fromSnapshot} or
- * {@link #fromLog}.
+ * <p>The group has a new id, so peers that still belong to the former group cannot take part in it.
+ * A founding member belongs to the new group as soon as its journal contains the events from {@link
+ * #fromSnapshot} or {@link #fromLog}.
  *
  * @param founders the initial configuration of the new group
  * @param former the id of the group that the new group replaces, or {@link GroupId#NONE} if there

@@ -17,8 +17,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Notifies a watching peer when another peer in this actor system, or the process of a remote
  * peer's node, has stopped. A node that is merely slow or silent is not reported. The exit of a
  * process may be inferred from refused and closed connections, so a notification can be wrong.
- * Followers use these notifications to start an election as soon as their leader has crashed,
- * instead of waiting for the election timeout.
+ * Followers use these notifications to start an election early when their leader has crashed,
+ * instead of waiting for the full election timeout.
  */
 public final class PeerDeathWatch {
   private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();

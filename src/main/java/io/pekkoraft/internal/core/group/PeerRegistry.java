@@ -561,8 +561,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Returns true if the process that ran the remote peer's node with the given {@code uid} has
-   * certainly exited.
+   * Returns true if the process that ran the remote peer's node with the given {@code uid} is known
+   * to have exited, or if the node now answers with a different uid.
    */
   boolean hasNodeEnded(PeerKey peerKey, long uid) {
     return remoteNodeOf(peerKey.group(), peerKey.peer())

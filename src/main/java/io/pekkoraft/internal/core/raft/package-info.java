@@ -16,8 +16,8 @@
  *   <li>{@code role.Leader.start} sends the winner's first {@code AppendEntries}.
  * </ol>
  *
- * <p>A call such as {@code become.leader()} ends the current role, creates the next role and calls
- * that role's {@code start} method.
+ * <p>A call such as {@code become.leader()} creates the next role, ends the current role and calls
+ * the next role's {@code start} method.
  *
  * <h2>The path of a command</h2>
  *

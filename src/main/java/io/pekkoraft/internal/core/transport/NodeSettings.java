@@ -8,8 +8,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The settings for communication between nodes: the values under {@code pekko-raft.node}, together
- * with limits that are derived from these values or are fixed.
+ * The settings for communication between nodes: some of the values under {@code pekko-raft.node},
+ * together with limits that are derived from these values or are fixed.
  *
  * @param pingInterval the time between two pings that the failure detector sends to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable

@@ -48,8 +48,9 @@ public final class RaftHttp {
    *       stopped reading, and a route that streams events would not notice the stalled client for
    *       minutes.
    *   <li>The maximum chunk size is large, because {@link RequestBodyLimit} limits the whole body.
-   *   <li>Headers are not parsed into their model classes. The routes check the text of headers
-   *       such as {@code Authorization}, and parsing could change the text that the client sent.
+   *   <li>Only the headers that Pekko HTTP itself needs are parsed into their model classes. The
+   *       routes check the text of headers such as {@code Authorization}, and parsing could change
+   *       the text that the client sent.
    *   <li>Stream cancellation is delayed by 3 seconds. After a body is rejected, Pekko HTTP would
    *       otherwise reset the connection within 100 ms. A node that is busy or has just started may
    *       need longer than that to send the error response.
@@ -96,9 +97,9 @@ public final class RaftHttp {
    * certificates. {@code pekko-raft.http} configures the admin token, and the host names that are
    * allowed if there is no token.
    *
-   * <p>The server also serves the routes {@code /health} and {@code /metrics}. If {@code
-   * pekko-raft.http.probes-port} is set, a second server on that port serves only these two routes,
-   * without TLS.
+   * <p>The server also serves {@code /metrics} and the health checks under {@code /health}. If
+   * {@code pekko-raft.http.probes-port} is set, a second server on that port serves only the
+   * metrics and the health checks, without TLS.
    *
    * @param host the name or address on which the server listens
    * @param port the port on which the server listens, or 0 for any free port

@@ -142,12 +142,13 @@ public final class EntityReader {
    * Searches the events of all entities by tag and time range, and returns one page of the matches.
    * A page is also cut off when it holds about 1 MiB, or when 16 MiB have been searched.
    *
+   * <p>This method throws an exception if this node's configuration does not include {@code
+   * pekko-raft-persistence}. That file configures the library's Pekko Persistence plugins, whose
+   * queries and timeout the search uses.
+   *
    * @param afterOffset the offset after which to search, which is 0 for the first page
    * @param limit the maximum number of events, from 1 to {@link #MAX_PAGE_SIZE}
    * @throws IllegalArgumentException if {@code limit} is out of range
-   * @throws IllegalStateException if this node's configuration does not include {@code
-   *     pekko-raft-persistence}. That file configures the library's Pekko Persistence plugins,
-   *     whose queries and timeout the search uses
    */
   public CompletionStage<FoundEvents> findEvents(EventFilter filter, long afterOffset, int limit) {
     requirePageSize(limit);

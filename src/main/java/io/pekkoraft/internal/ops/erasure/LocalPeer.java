@@ -97,8 +97,8 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
   }
 
   /**
-   * Returns the persistence ids whose deleted data is already hidden from readers, but still has
-   * keys in the database that can be removed now. The peer first catches up with its group.
+   * Returns the persistence ids for which the group has unfinished background work, such as
+   * removing the keys of deleted data from the database. The peer first catches up with its group.
    */
   CompletionStage<List<String>> unswept() {
     return catchUp()

@@ -71,8 +71,8 @@ final class ProjectionWait {
   /**
    * Creates the wait for one erasure request.
    *
-   * @param entity the namespace-qualified persistence id whose deletion is waited for, or empty to
-   *     wait for all deletions
+   * @param entity the persistence id whose deletion is waited for, including the prefix of its
+   *     namespace (tenant), or empty to wait for all deletions
    * @param isForced whether the deleted events are removed without waiting for the projections. A
    *     projection that has not processed them then misses them permanently
    */
@@ -217,8 +217,9 @@ final class ProjectionWait {
   /**
    * Returns a sentence for the operator, followed by a space, if the projection's stored state
    * shows that it cannot catch up without intervention. Otherwise returns the empty string. The
-   * state shows this if the projection is paused, or if one of its instances was rejected: the
-   * instance may not start, for example because events that it has yet to read have been swept.
+   * state shows this if one of the projection's instances is paused or is recorded as rejected. A
+   * rejected instance was not allowed to start, for example because events that it needs had been
+   * swept.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

@@ -150,9 +150,9 @@ public final class ClusterDiagnosis {
    * such a disk, because only whole replicas are moved between nodes. The operator must enlarge the
    * disks, or move the data to a journal with more groups.
    *
-   * <p>The warning is raised as soon as the data is larger than the free space, because such a
-   * remedy takes days, and because re-creating a replica from another node needs room for a second
-   * copy.
+   * <p>The warning is raised as soon as the data is larger than the free space, because the
+   * operator needs time to act, and because re-creating a replica from another node needs room for
+   * a second copy.
    */
   private void checkGrowth() {
     var crowded =

@@ -46,7 +46,8 @@ public final class RolloutLatch {
    * is safe to stop another node. The health check cannot do this polling itself, because its
    * timeout is too short to query all peers.
    *
-   * @param placed completes when this node has learned which groups exist. Polling starts then
+   * @param placed completes when this node has learned which groups exist and may run its replicas.
+   *     Polling starts then
    */
   public void hold(CompletionStage<?> placed) {
     reason = Optional.of("The groups have not answered yet.");

@@ -91,8 +91,9 @@ record ProjectionDiagnosis(
     // Omit stored instances that no longer run according to an operator (`ctl retire`), or whose
     // slices other instances have taken over. Also omit an instance for which the store has
     // recorded neither the tags or slices that it reads nor an offset. Such an instance may never
-    // have run, for example because the store refused to register it. If the deployment that added
-    // the instance is rolled back, the instance would otherwise be shown as stopped forever.
+    // have processed an event, for example because the store rejected its tags or slices. If the
+    // deployment that added the instance is rolled back, the instance would otherwise be shown as
+    // stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())

@@ -41,8 +41,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * ProjectionId}) are running or failing. This class queries both, and {@link ProjectionDiagnosis}
  * combines the responses.
  *
- * <p>Monitoring systems poll the list of projections, so that list uses stale reads, which do not
- * need a round of messages to a quorum. This class is thread-safe.
+ * <p>Monitoring systems poll the list of projections, so the list is built from stale reads, which
+ * do not need a round of messages to a quorum. This class is thread-safe.
  */
 public final class ProjectionMonitor {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);

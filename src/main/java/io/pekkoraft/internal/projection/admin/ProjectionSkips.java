@@ -94,10 +94,12 @@ public record ProjectionSkips(
 
   /**
    * Orders an instance to skip the event at an offset. The returned stage completes when the
-   * instance has recorded the skip, or without an order if the event has already been skipped. It
-   * fails with an {@link IllegalStateException} if the instance is not failing on that event and
-   * the event has neither a pending order nor a listed skip. It also fails if the instance does not
-   * skip the event within the timeout.
+   * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
+   * does not skip the event within the timeout.
+   *
+   * <p>No order is stored if the instance is not failing on that event and has no pending order for
+   * it. The stage then succeeds if the event is already in the {@linkplain #list list} of skipped
+   * events, and fails otherwise.
    *
    * @param key the key of the instance's {@code ProjectionId}
    */

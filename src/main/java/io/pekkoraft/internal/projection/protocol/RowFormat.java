@@ -18,8 +18,8 @@ import io.pekkoraft.internal.store.RecordOutput;
 /**
  * Encodes and decodes the messages that carry the rows of a view (a set of tables that a projection
  * fills) between nodes: scan requests, pages of rows, and the {@link Transaction}s that change
- * rows. These messages have a hand-written binary format instead of CBOR, because a message can
- * contain hundreds of rows and is encoded and decoded on the event loops of the network transport.
+ * rows. For speed, these messages have a hand-written binary format instead of CBOR, because a
+ * message can contain hundreds of rows.
  */
 final class RowFormat {
   private RowFormat() {}

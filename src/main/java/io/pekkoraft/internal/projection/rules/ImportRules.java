@@ -6,9 +6,9 @@ import io.pekkoraft.internal.store.schema.RequestDecision;
 import org.apache.pekko.Done;
 
 /**
- * Handles the request that stores the state of a projection from an export file, including the
- * projection's instances and offsets. The request does nothing if the projection already exists.
- * The rows of the projection's view (the tables that it fills) are imported afterward, by separate
+ * Handles the request that imports a projection from an export file. The request stores the
+ * projection's state, such as its offsets, and does nothing if the projection already exists. The
+ * rows of the projection's view (the tables that it fills) are imported afterward, by separate
  * requests.
  */
 record ImportRules(StoredBuild build) {

@@ -21,7 +21,7 @@ import java.util.Arrays;
  * name, so they are stored in one Raft group. Restores, backups and the scrub (the background
  * verification of stored data) treat them like the keys of an entity. The header record has the key
  * {@code j slice name}. It names the build that readers use and, during a rebuild, the build that
- * is being filled. The other keys have this layout, in which single letters are literal bytes:
+ * is being filled. A build's keys have this layout, in which single letters are literal bytes:
  *
  * <pre>
  * w slice name build v                    the state of the view (tables, indexes, sizes)
@@ -72,10 +72,7 @@ final class ProjectionKeys {
     return Keys.begin('j', sliceOf(name), bytes.length).put(bytes).array();
   }
 
-  /**
-   * Extracts the name of the projection from any of its keys, except for the key of the header
-   * record.
-   */
+  /** Extracts the name of the projection from a key of one of its builds. */
   static String nameOf(byte[] key) {
     var lengthAt = 1 + Short.BYTES;
     var length = ByteBuffer.wrap(key).getShort(lengthAt);

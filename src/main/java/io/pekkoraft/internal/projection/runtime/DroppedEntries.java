@@ -251,10 +251,10 @@ final class DroppedEntries {
      * The phase that stores {@code end} as the offset. It skips the write if the run has received
      * an envelope since the trial started, has already reached {@code end}, or is stopping.
      *
-     * <p>This write cannot race with a commit of the run. The phase sets {@link #saved} before it
-     * checks whether the run has uncommitted envelopes, and the run registers an envelope as
-     * uncommitted before the envelope's commit reads {@link #saved}. So either this phase sees the
-     * envelope, or the commit waits for this write.
+     * <p>This write cannot race with the commit of a new envelope. The phase sets {@link #saved}
+     * before it checks whether the run has uncommitted envelopes, and the run registers an envelope
+     * as uncommitted before the envelope's commit reads {@link #saved}. So either this phase sees
+     * the envelope, or the commit waits for this write.
      */
     private Behavior<Message> saving(Object start, long end, long checkedTo) {
       var saving = new CompletableFuture<Done>();

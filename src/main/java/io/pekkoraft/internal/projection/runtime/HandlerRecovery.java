@@ -14,11 +14,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Retries or skips an envelope if the projection's handler fails on it, or if the rows that the
- * handler has produced for a view (the tables that a projection fills) cannot be stored. Pekko's
- * {@link HandlerRecoveryStrategy} decides what happens, unless an operator has ordered the envelope
- * to be skipped. The strategy cannot skip an envelope after a failure that is unrelated to the
- * envelope (see {@link RecoveryRule#skipsAfter}). If neither a retry nor a skip applies, the {@link
- * ProjectionRun} (the current execution of the projection instance) fails.
+ * handler has produced for a view (the tables that a projection fills) cannot be stored, for
+ * example because they are too large. Pekko's {@link HandlerRecoveryStrategy} decides what happens,
+ * unless an operator has ordered the envelope to be skipped. The strategy cannot skip an envelope
+ * after a failure that is unrelated to the envelope (see {@link RecoveryRule#skipsAfter}). If
+ * neither a retry nor a skip applies, the {@link ProjectionRun} (the current execution of the
+ * projection instance) fails.
  *
  * <p>Failures of the run's own requests to the event store are not passed to this class, so they
  * never cause it to retry or skip an envelope.

@@ -13,10 +13,10 @@ import java.util.Optional;
 import org.apache.pekko.projection.ProjectionId;
 
 /**
- * Tracks the commits and failures of one projection instance across all its runs. A <em>run</em> is
+ * Tracks the commits and failures of one projection instance across all its runs. The projection
+ * status shows this information, and the back-off before a restart depends on it. A <em>run</em> is
  * one execution of the instance, from a start until it stops or fails. A run <em>commits</em>
- * envelopes by storing their offsets. The projection status shows this information, and the
- * back-off before a restart depends on it.
+ * envelopes by storing their offsets.
  *
  * <p>Only the {@link InstanceActor} accesses an object of this class, so it is not thread-safe.
  */

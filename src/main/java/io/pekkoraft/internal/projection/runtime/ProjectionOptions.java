@@ -48,9 +48,9 @@ record ProjectionOptions<E>(
      * envelopes and the duration.
      *
      * @param isUrgent returns true for an element that counts as a full batch, such as a skipped
-     *     envelope whose offset should be stored early. Such an element closes the batch of earlier
-     *     elements, if there is one, and then waits for the next element or the duration. Otherwise
-     *     it does not wait for further elements
+     *     envelope whose offset should be stored early. If no earlier elements are waiting, such an
+     *     element does not wait either. Otherwise it closes the batch of those elements, and then
+     *     waits until the next element arrives or the duration has passed
      */
     <T> Flow<T, List<T>, NotUsed> flow(Predicate<T> isUrgent) {
       return envelopes == 1

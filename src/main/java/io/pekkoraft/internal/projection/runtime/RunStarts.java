@@ -14,15 +14,15 @@ import java.util.stream.Collectors;
 
 /**
  * Provides the <em>start</em> of each feed to the queries of a {@link ProjectionRun} (one execution
- * of a projection instance). A feed is what one query reads, such as the events of one tag or
+ * of a projection instance). A query reads one or more feeds, such as the events of one tag or
  * entity type.
  *
  * <p>A start is an offset in the event store, but it is not the offset at which reading begins. It
  * determines which deleted entities the projection ignores. If an operator deletes a whole entity
- * at an offset up to the start, the projection receives none of the entity's events. If the
- * deletion comes after the start, the store keeps the events for a limited time, so that the
- * projection can still process them. The aim is that a projection processes either all or none of
- * an entity's events (see {@link SourceStarts}).
+ * with {@code delete-entity} or {@code erase} at an offset up to the start, the projection receives
+ * none of the entity's events. If the deletion comes after the start, the store keeps the events
+ * for a limited time, so that the projection can still process them. The aim is that a projection
+ * processes either all or none of an entity's events (see {@link SourceStarts}).
  *
  * <p>A <em>build</em> is one pass of a projection over the events, which begins when the projection
  * is created or rebuilt. A start is stored once per build, so usually only the first run of a build

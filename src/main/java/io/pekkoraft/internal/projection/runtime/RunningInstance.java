@@ -46,9 +46,9 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
   private final ExecutionContextExecutor executor;
 
   /**
-   * The actors of the instance, one for each {@link BuildSelector}. If the projection has a view,
-   * there are two actors, so that one can run a rebuild while the other keeps the served rows up to
-   * date.
+   * The actors of the instance. A projection without a view has one actor per instance. With a
+   * view, there are two actors, so that one can run a rebuild while the other keeps the served rows
+   * up to date; see {@link BuildSelector}.
    */
   private final List<InstanceActor.Handle> actors;
 

@@ -129,9 +129,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     final AtomicInteger waitingBatches = new AtomicInteger();
 
     /**
-     * The step that collects envelopes until one arrives after which the source can resume. The
-     * source cannot resume after a part of a split event that has no offset of its own (see {@link
-     * ReceivedEnvelope}).
+     * The step that collects envelopes until one arrives after which the source can resume. If an
+     * event is split into parts, the source cannot resume after a part that has no offset of its
+     * own (see {@link ReceivedEnvelope}).
      */
     Indivisible open = new Indivisible();
 

@@ -43,8 +43,9 @@ import org.apache.pekko.Done;
  *       another build replaces it, when an operator <em>drops</em> (removes) the projection, or
  *       when the rebuild that fills it is canceled.
  *   <li>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and a
- *       <em>run</em> of an instance lasts from one start to the next restart. Each <em>source</em>
- *       of an instance is a tag, or a slice range of an entity type, that the instance reads.
+ *       <em>run</em> of an instance lasts from one start to the next restart. A <em>source</em> of
+ *       an instance is a {@link Feed} that the instance reads, such as a tag or a slice range of an
+ *       entity type.
  *   <li>The <em>revision</em> of a stored offset or row is a number that increases whenever a
  *       {@link Commit} writes that offset or row.
  *   <li>A <em>release</em> is one deployed version of the application.

@@ -54,8 +54,8 @@ public final class RowKeys {
   /**
    * Returns the <em>failure key</em> of an index. This index key marks a row whose regular keys for
    * that index could not be computed or were too large. A failure key starts with a zero byte, so
-   * it is outside the key range of every index. Like any index key, it is removed when the row is
-   * rewritten or deleted.
+   * it is outside the key range of every index. The failure key is removed when the row is deleted,
+   * or is rewritten without such a failure.
    */
   public static Bytes failureKeyOf(String index) {
     return Bytes.wrap(RecordOutput.utf8('\0' + index + '\0'));

@@ -86,8 +86,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    *
    * The second case is checked for a projection with a view (a read model in the event store), and
    * for an instance that reads by slices and adds an entity type. It is not checked if an operator
-   * or the application has set the offset of a projection with a view. Where it is not checked, an
-   * instance may add a feed, and then reads the feed from its current offset.
+   * or the application has set the offset of a projection with a view. Where the second case is not
+   * checked, this method lets an instance add a feed even if the instance then skips events.
    *
    * @param begunIn the projection's stored state at the time when the instance last started or
    *     restarted. It shows which sources and which offset the instance had before it began to read

@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * An actor system extension that lists the projection instances that have been started on this node
  * and not stopped. An instance is not listed while it must not run, for example because its
- * projection has been dropped. The status of a projection is assembled from the reports of its
- * instances.
+ * projection has been dropped. A paused instance stays listed. The status of a projection is
+ * assembled from the reports of its instances.
  *
  * <p>The failures of an instance are kept here and not in the event store, because their text may
  * contain personal data, and because the store itself may be the cause. This class is thread-safe.
@@ -40,7 +40,7 @@ public final class LocalInstances implements Extension {
    * @param buildNumber identifies the <em>build</em> for which the instance last started. A build
    *     is one pass of the projection over the events. The first build begins when the projection
    *     is created, and each rebuild, which processes all events again, begins another. The number
-   *     is negative until the instance first begins to process events
+   *     is negative if the build is not known yet
    * @param hasEnded true if the instance's source has completed, the instance has reached its
    *     maximum number of restarts, or it cannot start because it is misconfigured
    * @param failuresInARow how often the instance's stream or its handler has failed since the count

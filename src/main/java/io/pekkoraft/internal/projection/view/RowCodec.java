@@ -192,8 +192,8 @@ final class RowCodec<R> {
    * are computed from the deserialized row. {@link #encode} does the same, so that both methods
    * produce the same keys even if the serializer rounds a value. If the keys for an index cannot be
    * computed, the result instead contains a special {@linkplain RowKeys#failureKeyOf failure key},
-   * which marks that index as failed. However, if the cause is a serializer timeout or an {@code
-   * OutOfMemoryError}, this method throws.
+   * which marks that index as failed. However, this method throws if the serializer times out or
+   * throws an {@code Error}, or if an {@code OutOfMemoryError} occurs.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

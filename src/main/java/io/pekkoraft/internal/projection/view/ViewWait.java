@@ -312,10 +312,10 @@ final class ViewWait {
   }
 
   /**
-   * Returns {@code reason} if events were swept (physically removed) before the projection read
-   * them, or empty otherwise. Events do not count if the application or an operator has accepted
-   * their loss. This check is needed because a search for unprocessed events cannot find swept
-   * events.
+   * Returns {@code reason} if events that the projection needs were swept (physically removed)
+   * before it read them, or empty otherwise. Events do not count if the application or an operator
+   * has accepted their loss. This check is needed because a search for unprocessed events cannot
+   * find swept events.
    */
   private CompletionStage<Optional<String>> ifAnyIsMissed(ProjectionState state, String reason) {
     return new GapDetector(stored, state.header().buildNumber())

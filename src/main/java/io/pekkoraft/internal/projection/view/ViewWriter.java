@@ -127,8 +127,9 @@ public final class ViewWriter {
   /**
    * Creates the writer for one run of a projection instance.
    *
-   * @param onIndexFailure a callback that receives, for each index that is not in use (see {@link
-   *     #observe}), the first exception from the application's function for that index
+   * @param onIndexFailure a callback that receives the first failure of each index that is not in
+   *     use (see {@link #observe}), such as an exception from the application's function for that
+   *     index
    */
   public ViewWriter(
       ActorSystem<?> system, InstanceRun run, View<?> view, Consumer<Throwable> onIndexFailure) {

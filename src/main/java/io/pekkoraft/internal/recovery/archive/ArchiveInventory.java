@@ -87,8 +87,8 @@ record ArchiveInventory(
    * Describes a gap or a missing or damaged file that was found in the archive.
    *
    * @param reason the message for the operator
-   * @param elapsedMillis the time at which the loss was found, on the archive's own clock ({@link
-   *     ArchiveCatalog#elapsedMillis})
+   * @param elapsedMillis the approximate time at which the loss was found, on the archive's own
+   *     clock ({@link ArchiveCatalog#elapsedMillis})
    */
   record Loss(String reason, long elapsedMillis) {}
 

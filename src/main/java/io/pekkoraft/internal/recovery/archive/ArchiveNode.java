@@ -375,7 +375,8 @@ public final class ArchiveNode {
   }
 
   // The following methods serve ctl close and ctl open, which close the cluster for writes and open
-  // it again, and ctl erase, which physically removes deleted data from the nodes' files.
+  // it again, and ctl erase, which physically removes deleted data from the nodes' files. They also
+  // upload the last writes during a shutdown.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;

@@ -322,8 +322,8 @@ public record ArchivedStops(Archive archive) {
    *
    * <p>If the result is true, {@link #promote} can never succeed with the stop's final segment.
    * This stop or a later stop was already marked as resumed when this method found no promotion, so
-   * the final segment was invalid. Any later promotion checks the final segment after it has
-   * created its own object.
+   * the final segment was invalid. If {@code promote} records a promotion later, it then checks the
+   * final segment again and finds it invalid.
    */
   boolean hasEnded(CloseAttempt stop) {
     return hasResumedSince(stop.number()) && promotion().isEmpty();

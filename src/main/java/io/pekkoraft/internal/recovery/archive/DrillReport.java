@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * from the object into the catalog. A drill therefore needs no connection to the cluster.
  *
  * <p>Reports are numbered consecutively from 1 and are never deleted, so that a reader can find
- * them without listing the archive's objects. They contain none of the application's data, not even
- * a persistence ID.
+ * them without listing the archive's objects. A report contains none of the application's data, not
+ * even a persistence ID.
  *
  * @param base the folder of the base backup (a full backup in the archive) that the drill restored,
  *     or empty if the drill found no base backup

@@ -11,10 +11,11 @@ import java.util.zip.GZIPOutputStream;
  * Compresses data in the gzip format for the {@link Archive}, which is a cluster's continuous
  * backup.
  *
- * <p>All writes of a cluster are compressed here on a single thread, and Deflate is slowest on data
- * that it cannot shrink, such as encrypted or already compressed payloads. For large inputs, this
- * class therefore compresses a few samples first. If the samples do not shrink by more than 5%, it
- * writes the gzip format without compression, which is about 15 times as fast.
+ * <p>All writes to the cluster's replicated journal are compressed here on a single thread, and
+ * Deflate is slowest on data that it cannot shrink, such as encrypted or already compressed
+ * payloads. For large inputs, this class therefore compresses a few samples first. If the samples
+ * do not shrink by more than 5%, it writes the gzip format without compression, which is about 15
+ * times as fast.
  */
 final class Gzip extends GZIPOutputStream {
   private static final int SAMPLES = 8;

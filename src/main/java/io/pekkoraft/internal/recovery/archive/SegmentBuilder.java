@@ -171,11 +171,12 @@ final class SegmentBuilder {
 
   /**
    * Returns true if the built segment may omit a write that ends at or before the target offset.
-   * This is the case if the segment was full.
+   * This is the case if the builder stopped fetching because the segment was full.
    *
    * <p>It can also be the case if the target lies inside a write of several events, each of which
    * has its own offset. A write must not be split, so the segment then ends before that write. The
-   * result is true if this also omits a write of another group that ends at or before the target.
+   * result is true if the segment therefore also omits a write of another group that ends at or
+   * before the target.
    */
   boolean isPartial() {
     return isPartial;

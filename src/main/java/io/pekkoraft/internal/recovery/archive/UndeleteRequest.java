@@ -84,10 +84,10 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
    * handler has deleted them, or because the view was built after the entity was deleted. Such a
    * view would build rows from the later events alone.
    *
-   * <p>The check ignores a projection that already has a known gap (events that were removed before
-   * the projection read them). The check also ignores the events up to {@code erasedAt}, the
-   * sequence number of an earlier deletion of the whole entity, because the entity started anew
-   * after that deletion.
+   * <p>The check normally ignores a projection that already has a known gap (events that were
+   * removed before the projection read them). The check also ignores the events up to {@code
+   * erasedAt}, the sequence number of an earlier deletion of the whole entity, because the entity
+   * started anew after that deletion.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

@@ -12,7 +12,7 @@ public interface BackupFiles {
 
   /**
    * Returns the names of the files in the order in which they must be read. The first file is the
-   * manifest.
+   * {@link BackupManifest}, which describes the contents of the backup.
    */
   List<String> files();
 

@@ -83,10 +83,10 @@ public final class BackupSource implements BackupContent {
    * A failed attempt to take a snapshot or a checkpoint is retried for 20 seconds, after which the
    * result fails with the reason.
    *
-   * @param isForArchive if true, a machine group that provides no snapshot within {@link
-   *     #ARCHIVE_PATIENCE} is listed as missing in the {@link BackupManifest} instead of failing
-   *     the backup. An unavailable machine group must not prevent the archive from backing up the
-   *     event store
+   * @param isForArchive if true, a machine group's snapshot is retried only for {@link
+   *     #ARCHIVE_PATIENCE}. If all attempts fail, the group is listed as missing in the {@link
+   *     BackupManifest}, and the backup continues. An unavailable machine group must not prevent
+   *     the archive from backing up the event store
    */
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,

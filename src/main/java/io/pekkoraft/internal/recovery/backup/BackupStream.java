@@ -118,8 +118,8 @@ final class BackupStream extends InputStream {
     }
     files.addAll(source.files());
     var manifest = source.next(files.remove()).join();
-    // There may be no data files. A cluster without the event store has only the Raft groups of the
-    // application's own state machines, and the application may not have created any yet.
+    // There may be no data files. Without the event store, a backup contains only the Raft groups
+    // of the application's own state machines, and the application may not have created any yet.
     hasEnded = files.isEmpty();
     return new BackupFrame(Kind.MANIFEST, manifest);
   }

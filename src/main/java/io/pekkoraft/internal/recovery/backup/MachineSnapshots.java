@@ -202,8 +202,8 @@ public final class MachineSnapshots {
    * (see {@link ConfirmedLeader}).
    *
    * @param countsElapsedTime true to count every log entry as a change while a replicated timer
-   *     that the state machine has started is pending. Each entry records how much time has passed
-   *     in the group, so even an entry without a command shortens the timer's remaining delay,
+   *     that the state machine has started is pending. An entry can record how much time has passed
+   *     in the group, so even an entry without a command can shorten the timer's remaining delay,
    *     which is part of the snapshot
    */
   public CompletableFuture<SortedMap<String, Optional<LogEnd>>> logEnds(boolean countsElapsedTime) {

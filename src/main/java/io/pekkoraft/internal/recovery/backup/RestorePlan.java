@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * options unset, such as the number of replicas or of event groups (the Raft groups that store the
  * data of Pekko Persistence). This class fills in those options, usually from the backup. It also
  * rejects combinations that cannot work, such as more replicas than data directories. A data
- * directory holds all data that one node stores.
+ * directory is where one node stores its data.
  */
 public final class RestorePlan {
 

@@ -44,8 +44,9 @@ public final class SavedMachines {
    * The snapshot that was chosen for a group.
    *
    * @param backup the backup that contains the snapshot file
-   * @param time the time of the offered backup that contains the snapshot or refers to it. The
-   *     group still had the state in the snapshot at that time, even if the file is older
+   * @param time the start time of the offered backup that contains the snapshot or refers to it.
+   *     The snapshot includes all commands that were committed before that time, even if the file
+   *     is older
    */
   record Saved(BackupDirectory backup, BackupManifest.MachineGroup group, Instant time) {}
 
@@ -131,7 +132,10 @@ public final class SavedMachines {
     return found.values();
   }
 
-  /** Returns, by group name, the time at which each group had the state in its chosen snapshot. */
+  /**
+   * Returns, by group name, the start time of the offered backup that provided the group's
+   * snapshot.
+   */
   public SortedMap<String, Instant> times() {
     var times = new TreeMap<String, Instant>();
     found.forEach((name, saved) -> times.put(name, saved.time()));

@@ -121,8 +121,8 @@ public final class StagedGroups implements AutoCloseable {
    * verified. RocksDB would open a table file with a flipped bit without an error, and the checksum
    * of a file is known only after the whole file has been read.
    *
-   * @param progress is called with the number of bytes after each read. It may block to slow the
-   *     restore down, or throw to cancel it
+   * @param progress is called with the number of bytes after each read from a checkpoint file, and
+   *     once for all batches together. It may block to slow the restore down, or throw to cancel it
    * @throws BackupException if a file of the backup is corrupt
    * @throws StorageEngine.Damaged if the checkpoint and the batches do not belong together
    */

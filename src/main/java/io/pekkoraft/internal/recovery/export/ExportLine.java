@@ -210,7 +210,8 @@ public sealed interface ExportLine {
    * has no {@code removedAt}. Its topic is the bitwise complement of their topic, which
    * distinguishes it from an ordinary marker.
    *
-   * @param topic the hash that identifies the tag or entity type of the deleted events
+   * @param topic the hash that identifies the affected queries, such as the queries for one tag or
+   *     one entity type
    * @param offset the highest offset of the deleted events. If that offset is unknown, the value is
    *     empty or {@link io.pekkoraft.internal.store.DeletionMark#UNKNOWN_OFFSET}
    * @param removedAt the offset at which the events' whole entity was deleted, if projections that

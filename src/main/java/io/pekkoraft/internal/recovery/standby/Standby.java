@@ -112,7 +112,8 @@ public final class Standby implements BackgroundJob {
    * Identifies the former cluster's latest run of {@code ctl erase} that this node has found in the
    * archive. That command removes deleted data from the cluster's files, and this node must remove
    * the data from its own files too. The value is the number of the segment that was the newest
-   * when the command ran, or {@code Long.MAX_VALUE} if that number is unknown.
+   * when the command ran, or {@code Long.MAX_VALUE} if that number is unknown. If the archive shows
+   * no run, the former cluster records one as a precaution; see {@link OperatorNotes}.
    */
   private Optional<Long> erasure = Optional.empty();
 

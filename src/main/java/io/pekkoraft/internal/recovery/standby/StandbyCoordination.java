@@ -125,8 +125,9 @@ public record StandbyCoordination(ObjectStore store) {
    *     cluster assigns only higher offsets
    * @param losses sentences that describe the possible data loss that the operator has accepted
    *     with {@code backup promote --force}
-   * @param isFormerShutOut true if the archive contains the object that makes the former cluster
-   *     reject writes, which is called shutting that cluster out
+   * @param isFormerShutOut true if the promotion has confirmed that the archive contains the object
+   *     that <em>shuts out</em> the former cluster, that is, makes it reject writes. False for a
+   *     restore
    * @param stop the number of the <em>stop</em> that preceded the promotion. In a stop, an operator
    *     ends the former cluster's writes with {@code ctl close}. Stops are numbered consecutively
    *     and recorded in the archive. Empty if that cluster may still have been accepting writes

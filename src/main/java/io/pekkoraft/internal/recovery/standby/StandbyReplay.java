@@ -309,8 +309,8 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Returns true if the archive, as of its last refresh, can restore a state that is at least as
-   * new as the current data.
+   * Returns true if the archive can restore a state that is at least as new as the current data.
+   * The method considers the archive as of the last call of {@link RestoreSource#refresh}.
    */
   boolean canLoadAgain() {
     var end = tail.end();

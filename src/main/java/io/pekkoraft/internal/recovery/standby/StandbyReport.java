@@ -18,10 +18,11 @@ import java.util.SortedSet;
  *     entities) that are assigned to the node
  * @param data describes the restored data with which the node could be promoted even if the archive
  *     were lost. It is empty if the node has no complete data
- * @param offsetBound an upper bound for the offsets (positions in the order of all writes) that the
- *     archived cluster assigns in these groups, or 0 if the node has no complete data. The bound is
- *     valid until the report is out of date, which is {@link #SILENCE} after {@code time}. The new
- *     cluster assigns only higher offsets
+ * @param offsetBound an upper bound for the offsets (positions in the order of all writes) in the
+ *     data that the node has restored, or 0 if the node has no complete data. Offsets are derived
+ *     from the clock. If the data shows that a group's offsets run ahead of the clock, the bound
+ *     also covers the offsets that this group can reach in the archived cluster until {@link
+ *     #SILENCE} after {@code time}. The new cluster assigns only higher offsets
  * @param isFrozen true if the node has seen that a promotion is in progress, and therefore keeps
  *     {@code data} unchanged until the promotion has chosen the new cluster's data
  * @param time the time of the report, according to the node's wall clock

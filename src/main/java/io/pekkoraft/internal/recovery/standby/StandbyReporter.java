@@ -50,8 +50,8 @@ final class StandbyReporter {
    * respective interval has elapsed.
    *
    * @param offsetBound computes {@link StandbyReport#offsetBound}, an upper bound for the event
-   *     store offsets that the backed-up cluster can have assigned. It is called only if the report
-   *     is stored, because it reads the restored data
+   *     store offsets in the data that this node has restored. The supplier reads the restored
+   *     data, so it is called only if the report is stored
    */
   void report(StandbyReport report, LongSupplier offsetBound) {
     if (printed.map(report::isNewsAfter).orElse(true) || sincePrint.hasPassed(PRINT_INTERVAL)) {

@@ -64,8 +64,8 @@ public final class IdListing {
   }
 
   /**
-   * Returns the sorted names of the namespaces that have a persistence id in any event group. The
-   * default namespace is not listed. See {@link ListNamespaces}.
+   * Returns the sorted names of the application's namespaces that have a persistence id in any
+   * event group. The default namespace is not listed. See {@link ListNamespaces}.
    */
   public static CompletionStage<List<String>> namespaces(EventClient client, Duration timeout) {
     var layout = client.layout();

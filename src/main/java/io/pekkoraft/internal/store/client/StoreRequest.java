@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * failures of earlier attempts.
  *
  * <p>This class is not thread-safe, so an instance has one owner at a time. While the request waits
- * to be sent, the owner is the {@link WriterClient} of its event group (the Raft group that stores
- * the requested data). The client sends several requests at once, and a {@link ListAttempt}
- * represents one attempt to send them. The attempt owns its requests while they are in flight, and
- * returns those that must be retried to the client.
+ * to be sent, the owner is normally the {@link WriterClient} of its event group (the Raft group
+ * that stores the requested data). The client sends several requests at once, and a {@link
+ * ListAttempt} represents one attempt to send them. The attempt owns its requests while they are in
+ * flight, and returns a request to the client if the request must be retried.
  */
 public final class StoreRequest<R> implements WriterClient.Message {
   /**

@@ -150,13 +150,12 @@ final class GroupWatch {
   }
 
   /**
-   * Asks the consumer of each live query, such as a projection, whether the query's reader should
-   * pause (see {@link ReadPacing}). The entries that are written during the pause are read together
-   * afterward, instead of causing a request for each write. Such a pause is unrelated to {@link
-   * #PAUSE}.
+   * Lets the consumer of each live query, such as a projection, pause the query's reader (see
+   * {@link ReadPacing}). The entries that are written during the pause are read together afterward,
+   * instead of causing a request for each write. Such a pause is unrelated to {@link #PAUSE}.
    *
-   * <p>A consumer is asked even if the feeds of its query have not changed. One watch serves all
-   * live readers, so pausing saves requests only if all of them pause.
+   * <p>A consumer may pause its reader even if the feeds of its query have not changed. One watch
+   * serves all live readers, so this class keeps sending watches unless all of them pause.
    */
   private void offerPause() {
     List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));

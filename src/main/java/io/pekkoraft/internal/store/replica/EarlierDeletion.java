@@ -12,7 +12,8 @@ import java.time.Duration;
  * so that their keys are removed only by a later batch. To pass on the age of the original
  * deletion, that batch also contains a delete of the special key. This delete changes no data,
  * because the special key is never stored. {@link ErasureMark} reads the age from the key, and
- * backdates the pending erasure by this age. The format of the key is:
+ * subtracts it from the time of the batch to obtain the time of the original deletion. The format
+ * of the key is:
  *
  * <pre>
  *   the letter 'a', Pekko's slice of the persistence id (2 bytes), age in milliseconds (8 bytes)

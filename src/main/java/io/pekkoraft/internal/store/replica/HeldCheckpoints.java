@@ -40,8 +40,8 @@ final class HeldCheckpoints {
   private final Set<Long> inWork = new TreeSet<>();
 
   /**
-   * Maps the id of a checkpoint to the replica's last batch at the time the checkpoint was started.
-   * The replica retains the later batches for as long as the id is in this map.
+   * Maps the id of a checkpoint to the number of a batch that the checkpoint includes. The replica
+   * retains the later batches for as long as the id is in this map.
    */
   private final Map<Long, Long> retainedAfter = new TreeMap<>();
 

@@ -12,11 +12,11 @@ import java.util.function.Function;
  * The database that a {@link Replica} currently uses, from the time it is opened until it fails or
  * is <em>retired</em> (closed on purpose because it was replaced or removed).
  *
- * <p>This class decides which exceptions are fatal for the database. A failed write, flush or
- * compaction is fatal because writes may have been lost, and so is corrupt data. Such an exception
- * fails the {@link FailureLatch}, which stops the replica's Raft peer. Other failures, such as an
- * I/O error during a read, leave the database open. A failed read through a {@link #handle} still
- * stops the peer.
+ * <p>This class decides which exceptions are fatal for the database. A failure in {@link #change}
+ * or {@link #persist} is fatal because writes may have been lost. Corrupt data is fatal too. Such
+ * an exception fails the {@link FailureLatch}, which stops the replica's Raft peer. Other failures,
+ * such as an I/O error during a read, leave the database open. A failed read through a {@link
+ * #handle} still stops the peer.
  *
  * <p>This class is thread-safe, but only a thread that holds the replica's lock may use {@link
  * #database}, except for its storage engine, which is thread-safe.

@@ -27,8 +27,8 @@ import java.util.TreeMap;
  *     check for corrupt data) has not confirmed it yet
  * @param erasureMark the time of the oldest deletion whose data may still be in the files, or empty
  *     if there is no such deletion. See {@link ErasureMark}
- * @param lastScrub the start time of the last scrub pass that checked all data and found it
- *     correct, which includes the comparison with any other replicas
+ * @param lastScrub the start time of the last check in which the scrub found all of the replica's
+ *     data correct. In a cluster, this check is the comparison with the other replicas
  */
 public record StoredReplica(
     GroupId group,

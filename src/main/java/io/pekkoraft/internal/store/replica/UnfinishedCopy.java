@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
  * without rereading the files that it already has, even if it resumes from a different checkpoint.
  *
  * <p>The methods block, and throw a {@link StorageEngine.Failure} if the disk fails. Writing to a
- * copy that has been discarded fails in the same way. Different threads may receive different files
- * concurrently.
+ * copy fails in the same way if {@link Replica#discardCopy} has deleted the copy's directory.
+ * Different threads may receive different files concurrently.
  */
 public final class UnfinishedCopy {
   private final StoreFiles files;

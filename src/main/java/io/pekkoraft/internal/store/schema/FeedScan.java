@@ -27,8 +27,8 @@ import java.util.TreeMap;
  *
  * <p>The group keeps its data in RocksDB, a key-value store. Each event or durable state is stored
  * as a <em>record</em>. <em>Index entries</em> are further keys, which list the records by offset
- * under a <em>name</em>, such as a tag or an entity type. The scan first collects a range of index
- * entries, and then loads the records that they refer to.
+ * under a <em>name</em>, such as a tag or an entity type. For most feeds, the scan first collects a
+ * range of index entries, and then loads the records that they refer to.
  *
  * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
  * after that offset. A limit on the size or cost of a page therefore shortens the page by lowering

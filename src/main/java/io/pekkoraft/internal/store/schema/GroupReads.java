@@ -20,10 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Answers the requests that read the stored data of an event group and are not queued behind the
- * requests of any entity, such as listing persistence ids or fetching a page for a query. {@link
- * RequestRules} creates an instance for each such request. An event group is a Raft group that
- * stores a share of the event store's entities.
+ * Answers the {@code EventRequest.GroupRead} requests, which read stored data of an event group,
+ * for example to list persistence ids or to fetch a page for a query. {@link RequestRules} creates
+ * an instance for each such request. An event group is a Raft group that stores a share of the
+ * event store's entities.
  */
 public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   @Override

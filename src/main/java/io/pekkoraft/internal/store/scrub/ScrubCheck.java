@@ -21,8 +21,8 @@ interface ScrubCheck {
 
   /**
    * Returns true if the check has confirmed that its data is intact. Returns false if it has found
-   * corruption or could not reach a verdict. In both of these cases, a periodic pass repeats the
-   * check later. The value is meaningful only after the last step.
+   * corruption that it has not repaired, or could not reach a verdict. If the value is false, a
+   * periodic pass repeats the check later. The value is meaningful only after the last step.
    */
   boolean hasResult();
 }

@@ -35,8 +35,8 @@ import java.util.function.LongSupplier;
  * be slowed down by the very readers that wait for it. Each request is therefore indexed by the
  * offset that it needs from one instance. For example, suppose that readers wait for the offsets
  * 40, 70 and 90 of instance "a", which then commits offset 75. The first two requests are released,
- * and the third is not touched. After a write that may change more than offsets, such as the start
- * of an instance, all requests for that view are released.
+ * and the third is not touched. After a write that may affect the waiting readers in another way,
+ * such as the start of an instance, all requests for that view are released.
  *
  * <p>This class only chooses when a request is decided. The answer is always computed from the
  * stored data, so a request that is released too early is simply held again.
@@ -82,8 +82,8 @@ final class HeldWaits {
     /**
      * The held requests of readers, by the instance that they wait for. The queue under {@code
      * Optional.empty()} holds the requests that do not wait for the offset of a particular
-     * instance, for example because the instance has not started. A write that changes only offsets
-     * does not release those requests.
+     * instance, for example because the instance has not started. A commit normally does not
+     * release those requests.
      */
     final Map<Optional<Instance>, NavigableSet<Held>> queues = new LinkedHashMap<>();
 
@@ -91,7 +91,7 @@ final class HeldWaits {
 
     /**
      * The position, in the order of all writes to the event store, of the projection's last write
-     * that may have changed more than the offsets of instances.
+     * that may have affected waiting readers in another way than by advancing offsets.
      */
     long changedAt;
 

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * together, the second becomes ready only when the first has been committed or has failed.
  *
  * <p>The queue outlives each {@link WriterSession} (one period in which this node is the group's
- * writer), so a job that one session returns unfinished keeps its position among the jobs of its
+ * writer), so a write that one session returns unfinished keeps its position among the jobs of its
  * persistence id. The queue also schedules the writer's own <em>sweeps</em>, which are requests
  * that remove the keys of deleted data in the background.
  */
@@ -43,7 +43,7 @@ final class JobQueue {
 
   /**
    * The maximum number of attempts to execute a job. When this many sessions have stopped while
-   * they were executing the job, its client receives the error.
+   * they were executing the job, the job fails.
    */
   private static final int MAX_ATTEMPTS = 3;
 

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * propose writes) without this session noticing.
  *
  * <p>A reply therefore normally waits for a <em>confirmation</em>. This is a linearizable Raft read
- * (thesis §6.4) of the {@link Fence}, the state machine that records the epoch (number) of the
- * current writer session. The confirmation starts after the reply was computed. If it shows that
- * the session's epoch is still current, the reply is sent. All replies that are waiting when a
- * confirmation starts share that confirmation.
+ * (thesis §6.4) of the {@link Fence}, which records the epoch (number) of the current writer
+ * session. The confirmation starts after the reply was computed. If it shows that the session's
+ * epoch is still current, the reply is sent. All replies that are waiting when a confirmation
+ * starts share that confirmation.
  *
  * <p>A {@link WaitingRead} waits until a projection has updated its view (its read model). Such a
  * request is confirmed first and evaluated afterward, so that no confirmation delays the reply once

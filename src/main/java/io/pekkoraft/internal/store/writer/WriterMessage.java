@@ -33,8 +33,9 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record LeadershipLost() implements WriterMessage {}
 
   /**
-   * A timer message that is scheduled when an exception has ended the actor's session or claim. The
-   * actor then tries to become the writer again, even if no request is waiting.
+   * A timer message that is scheduled when one of the actor's message handlers has thrown an
+   * exception, which ends any session or claim. The actor then tries to become the writer again,
+   * even if no request is waiting.
    */
   record ClaimDue() implements WriterMessage {}
 

@@ -103,9 +103,9 @@ public final class WriterRequest {
   }
 
   /**
-   * Returns how much longer the writer may delay its reply to this request, or zero if that time
-   * has expired. The total delay is limited by {@link EventRequest#holdMillis}, and is counted from
-   * the first call.
+   * Returns how much longer the writer may delay its reply to a read that waits for a projection,
+   * or zero if that time has expired. The total delay is limited by {@link
+   * EventRequest#holdMillis}, and is counted from the first call.
    */
   Duration remainingHold(long nowNanos) {
     heldSinceNanos = OptionalLong.of(heldSinceNanos.orElse(nowNanos));

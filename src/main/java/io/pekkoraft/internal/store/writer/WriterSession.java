@@ -168,8 +168,8 @@ final class WriterSession {
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
     this.decider = new RequestDecider(heads, reads, watches, waits, sweeper, this::execute);
 
-    // Clean up after the deletions and the writes of several steps that earlier sessions did not
-    // finish.
+    // Clean up after earlier sessions: remove the keys of partly stored writes, and sweep the keys
+    // of deleted data.
     handover.cleanup().forEach(pipeline::addStep);
     handover.unswept().forEach(id -> jobs.sweep(new Sweep(id)));
     if (handover.holdsEvents()) {

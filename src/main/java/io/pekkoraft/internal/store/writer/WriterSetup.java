@@ -25,8 +25,8 @@ import java.util.function.Supplier;
  * @param activeFormat returns the cluster's active format version, which determines the formats in
  *     which data may be written
  * @param evictions returns the {@link Eviction}s (decisions that a node must leave the Pekko
- *     Cluster) that this node knows of. It returns the same list instance until the evictions
- *     change
+ *     Cluster) that this node knows of. A writer compares the returned lists by reference to detect
+ *     a change
  */
 record WriterSetup(
     HybridClock clock,

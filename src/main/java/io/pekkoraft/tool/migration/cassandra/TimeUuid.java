@@ -47,8 +47,8 @@ record TimeUuid(long ticks, long node) {
 
   /**
    * Returns an artificial time that precedes all events of a persistence id. If the id has deleted
-   * events, the import stores a placeholder row that records the last deleted sequence number. That
-   * row needs an offset, which is derived from this time. The time is in 2010, before
+   * events, the import writes a placeholder event with the last deleted sequence number. The
+   * placeholder needs an offset, which is derived from this time. The time is in 2010, before
    * pekko-persistence-cassandra existed. It is derived from a hash of the id, so few other ids have
    * the same time.
    *

@@ -225,7 +225,7 @@ final class ProjectionLines {
   }
 
   /**
-   * Returns the newest release of the application that has written to the view. The application
+   * Returns the newest release of the application that has run the projection. The application
    * gives its view a version number, which is stored with each row so that an older release does
    * not overwrite newer rows. An export does not record a version for each row, so all rows are
    * imported with the version of the returned release.

@@ -169,8 +169,8 @@ public final class JdbcTables {
   }
 
   /**
-   * Returns true if each run must read all rows with a {@link JdbcRowSource}, because the
-   * incremental {@link JdbcSource} does not support the database or the schema.
+   * Returns true if each run of the import must read all rows with a {@link JdbcRowSource}, because
+   * the incremental {@link JdbcSource} does not support the database or the schema.
    */
   public boolean areReadAsWhole() {
     return database.isMySql() || !legacyParts.isEmpty();

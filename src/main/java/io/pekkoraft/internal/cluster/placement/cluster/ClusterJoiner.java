@@ -103,9 +103,9 @@ public final class ClusterJoiner {
   /**
    * Returns true if the placement table lists this node as a cluster member, or lists the node's
    * data directory (where the node stores its replicas). A directory that the table marks as lost
-   * (given up after a long absence) does not count. While the result is false, this node must not
-   * use the event store (this library's storage for Pekko Persistence), because an entity could run
-   * in two clusters.
+   * (given up, normally after a long absence) does not count. While the result is false, this node
+   * must not use the event store (this library's storage for Pekko Persistence), because an entity
+   * could run in two clusters.
    *
    * <p>With the library's downing provider, each member holds a lease that it must renew with the
    * placement group, and stops when that lease expires. If all members become unreachable, the

@@ -8,14 +8,14 @@ import java.util.List;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides when a new cluster creates its first placement table, which assigns the replicas of all
- * Raft groups to data directories (the storage of one node each). A single node must create the
- * table: the oldest member of the Pekko Cluster that has a data directory.
+ * Decides when a new cluster creates its first placement table, which assigns the replicas of Raft
+ * groups to data directories (the storage of one node each). A single node must create the table:
+ * the oldest reachable member of the Pekko Cluster that has the status Up and a data directory.
  *
  * @param directory the list of nodes (not a data directory). It holds the latest reports in which
  *     this node and the reachable nodes describe themselves
  * @param members the members of the Pekko Cluster, oldest first
- * @param replicas the number of replicas of each group
+ * @param replicas the number of replicas that a group normally has
  */
 public record FirstTable(NodeDirectory directory, List<ClusterMember> members, int replicas) {
   /**

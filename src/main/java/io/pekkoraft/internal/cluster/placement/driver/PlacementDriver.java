@@ -106,8 +106,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private final EndedMoves endedMoves = new EndedMoves();
 
   /**
-   * The last table that this driver has tried to store. The driver compares each new table with it
-   * to recognize its own changes.
+   * The last table that a planning round of this driver has tried to store. The driver compares
+   * each new table with it to recognize its own changes.
    */
   private Optional<PlacementTable> proposed = Optional.empty();
 

@@ -47,7 +47,10 @@ record ReplicaMove(
   enum StepResult {
     /** The step has succeeded, and the next step can follow immediately. */
     CONTINUE,
-    /** The new peer or the group is not ready yet, so the driver tries again later. */
+    /**
+     * The move cannot proceed now, for example because the new peer has not caught up. The driver
+     * tries again later.
+     */
     WAIT,
     /**
      * The move is complete: the group contains the new peer and no longer contains the old peer.

@@ -78,8 +78,8 @@ import org.slf4j.event.Level;
  * <ol>
  *   <li>Obtain a table: use the saved table or a received table, or create the first table of a new
  *       cluster.
- *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a copy of another
- *       directory nor from another cluster. If the check fails, the node is rejected
+ *   <li>Open the data directory, if {@link DataDirCheck} allows it. If the check fails, for example
+ *       because the directory is a copy or belongs to another cluster, the node is rejected
  *       (<em>refused</em> in the code), and shuts down.
  *   <li>Publish the table in the {@link KnownPlacement}, which the node uses to route its requests.
  *   <li>Start the replicas that the table assigns to this data directory.

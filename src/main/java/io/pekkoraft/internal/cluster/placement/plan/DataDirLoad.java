@@ -28,7 +28,7 @@ final class DataDirLoad {
 
   /**
    * The number of moves from or to this data directory that are in progress or planned. {@link
-   * MovePlanner#withLeaders} excludes some moves of groups that have no leader.
+   * MovePlanner#withLeaders} subtracts some moves of groups that have no leader.
    */
   int moves;
 

@@ -48,10 +48,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *     time stays at zero while another node can reach the directory, or while no {@linkplain
    *     PlacementRules#isMajorityPresent majority is present}
    * @param departed the numbers of the directories that can be removed from the table once they are
-   *     drained. A directory is listed if it is away and lost, if its node has left the cluster, or
-   *     if its node has restarted since the directory was drained. In the last case, the restart
-   *     puts the directory back into use: it is removed, and then added again as a new directory
-   *     that can receive replicas
+   *     drained. A directory is listed if it is away and lost, if it has been away for a few
+   *     seconds and its node has left the cluster, or if its node has restarted since the directory
+   *     was drained. In the last case, the restart puts the directory back into use: it is removed,
+   *     and then added again as a new directory that can receive replicas
    * @param leaders the number of the directory that leads each group. Groups without a known leader
    *     and the group that stores the table are omitted
    * @param machines the state machines that the application has initialized on the nodes of the

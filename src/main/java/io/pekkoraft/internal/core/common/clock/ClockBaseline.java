@@ -51,7 +51,7 @@ public final class ClockBaseline {
 
   /**
    * The baseline that was used before the last accepted jump. It is kept because the clocks may
-   * still return to it.
+   * still return to it. A baseline whose readings were revoked is not kept.
    */
   private Optional<Baseline> previous = Optional.empty();
 

@@ -394,9 +394,9 @@ public final class ReadBackComparison {
 
   /**
    * Pairs the remaining elements with the remaining copies by comparing their content. These are
-   * the elements for which {@code equals} found no copy. Such an element has either changed, or its
-   * class just does not override {@code equals}. Returns a description of the first element that
-   * has no match.
+   * the elements for which {@code equals} found no copy. Such an element may still be unchanged,
+   * for example if its class does not override {@code equals}. Returns a description of the first
+   * element that has no match.
    */
   private Optional<String> matchByContent(
       Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Limits bulk reads, such as those of a backup, to a number of bytes per second. The caller reports
- * the size of each read, and the throttle pauses the caller as long as necessary. This class is
- * thread-safe.
+ * the size of each read, either to {@link #accept}, which pauses the caller as long as necessary,
+ * or to {@link #pauseAfter}, which only returns the length of the pause. This class is thread-safe.
  */
 public final class Throttle implements IntConsumer {
   /**

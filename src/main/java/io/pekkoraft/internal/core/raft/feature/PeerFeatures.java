@@ -101,8 +101,8 @@ public final class PeerFeatures {
   }
 
   /**
-   * The features of a leader. Two of them are also provided separately, because their state appears
-   * in the peer's status.
+   * The features of a leader. Two of them are also provided separately, because the diagnosis of
+   * the peer's problems reads their state.
    *
    * @param all all features combined, which the leader role calls
    * @param digests the feature that compares the peers' states
@@ -175,7 +175,7 @@ public final class PeerFeatures {
     polls.abandon();
   }
 
-  // Accessors for the features whose state appears in the peer's status.
+  // Accessors for the features that contribute to the peer's status or report its problems.
 
   public FailedTimers failedTimers() {
     return failedTimers;

@@ -102,7 +102,7 @@ public final class LeaderReads {
    * Returns whether the leader should call {@link HeartbeatSender#sendIfOverdue} before it handles
    * a read. That call keeps heartbeats on time when many reads in the mailbox delay the heartbeat
    * timer's message. The call costs more than queuing a read for the next round, so the leader
-   * omits the call for most linearizable reads.
+   * omits the call for most of the linearizable reads that join other reads in the queue.
    */
   public boolean needsHeartbeatCheck(ReadConsistency consistency) {
     return !(consistency instanceof ReadConsistency.Linearizable)

@@ -19,8 +19,8 @@ import org.apache.pekko.pattern.StatusReply;
  * Answers read requests from this peer's local state, or rejects them with an error.
  *
  * <p>All roles share one instance. A role first makes sure that the state is recent enough for the
- * requested consistency, either with {@link #isFreshEnough} or by obtaining a read index (thesis
- * §6.4), and then calls {@link #answer}.
+ * requested consistency, for example with {@link #isFreshEnough} or by obtaining a read index
+ * (thesis §6.4), and then calls {@link #answer}.
  */
 public final class ReadReplies {
   private final PeerContext context;

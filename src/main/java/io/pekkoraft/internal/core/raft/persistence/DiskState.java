@@ -105,9 +105,9 @@ public interface DiskState {
   long spareBytes();
 
   /**
-   * Tells the state machine on a leader whether to reject the application's writes, except those
-   * that delete data. Writes are rejected while a voter's disk is nearly full and the available
-   * voters with free space do not form a quorum.
+   * Called on a leader to start or stop rejecting the application's writes that add data. Such
+   * writes are rejected while a voter's disk is nearly full and the available voters with free
+   * space do not form a quorum. Other writes, such as deletions, are still accepted.
    *
    * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
    *     again

@@ -58,8 +58,8 @@ public sealed interface PeerEvent {
    *
    * <p>The jump lets a new group start above all terms and indexes of a former group with the same
    * name, because applications use these numbers as fencing tokens. The event is written after
-   * {@link GroupForced}, and also by the founding members of a group that starts without data, but
-   * not at index 1 (see {@code NewStart}).
+   * {@link GroupForced}. A founding member also writes it together with {@link GroupJoined} if the
+   * group's first index is higher than 1 (see {@code NewStart}).
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 

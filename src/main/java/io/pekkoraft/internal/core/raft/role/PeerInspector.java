@@ -70,9 +70,9 @@ record PeerInspector(
 
   /**
    * Returns the index that this peer must apply before its status reports it as caught up. If the
-   * peer is receiving a snapshot, the result is at least the snapshot's index, because the peer
-   * cannot help to commit new entries until the snapshot is installed, however few entries it is
-   * missing.
+   * peer is receiving a snapshot, the result is at least the snapshot's index. The reason is that a
+   * peer that lacks even a few of the snapshot's entries cannot help to commit new entries until
+   * the snapshot is installed.
    */
   private LogIndex catchUpTarget() {
     var ofSnapshot = incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);

@@ -253,10 +253,11 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   }
 
   /**
-   * Returns true if this peer must ignore a vote request, including its term. A peer ignores vote
-   * requests while it may have an active leader (thesis §4.2.3), unless that leader has requested
-   * the election. A removed or reconnected peer therefore cannot depose a working leader, and a
-   * leader that holds a lease can answer reads without contacting a quorum (thesis §6.4.1).
+   * Returns true if this peer must ignore a vote request, including its term. While a peer may have
+   * an active leader, it ignores vote requests that could depose that leader (thesis §4.2.3),
+   * unless the leader has requested the election. The vote requests of a removed or reconnected
+   * peer therefore cannot depose a working leader, and a leader that holds a lease can answer reads
+   * without contacting a quorum (thesis §6.4.1).
    */
   private boolean isDisruptive(RequestVote request) {
     // A request of a newer term would depose the leader. A request of the current term is harmless

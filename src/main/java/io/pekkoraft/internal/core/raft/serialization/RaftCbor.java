@@ -43,9 +43,9 @@ import java.util.function.Function;
  * reader ignores unknown fields, but rejects a record in which a known field is missing.
  *
  * <p>Therefore, never add a field to an existing record, because data written by an earlier version
- * would become unreadable. Add a new record instead, and keep the old record readable. The new
- * record needs its own manifest in {@link RaftSerializer} or, for a client message, its own name in
- * {@code ClientMessageFormat}.
+ * would become unreadable. Add a new record instead, and keep the old record readable. A new record
+ * that {@link RaftSerializer} handles needs its own manifest there, and a new client message needs
+ * its own name in {@code ClientMessageFormat}.
  */
 public final class RaftCbor {
   private static final ObjectMapper RECORDS = recordMapper();

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * <p>A running replay does not prevent the log from reclaiming disk space, which it does by copying
  * the remaining records of an old segment file to the end of the log and removing that file. If a
- * record has moved since the replay looked up its location, the replay looks it up again.
+ * read fails because the record has moved, the replay looks up the new location.
  */
 final class EventReplay implements AutoCloseable {
   private static final int EVENTS_PER_LOOKUP = 256;

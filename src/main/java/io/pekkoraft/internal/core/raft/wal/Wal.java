@@ -255,8 +255,8 @@ final class Wal implements AutoCloseable {
    * readers} executor. Deleted events are skipped.
    *
    * @return a future that completes when the replay has finished. It fails if an event is corrupt
-   *     or missing, or is deleted after the replay has started and before the replay reaches it. In
-   *     that case, {@code onEvent} may already have received earlier events
+   *     or missing, and may fail if an event is deleted during the replay. If it fails, {@code
+   *     onEvent} may already have received earlier events
    */
   CompletableFuture<Void> replay(
       String persistenceId, long from, long to, long max, Consumer<WalEvent> onEvent) {

@@ -459,7 +459,7 @@ public final class RaftNode implements Extension {
    * Sends a client request to a peer on another node.
    *
    * <p>Each group has an id, which is chosen when the group is bootstrapped and distinguishes it
-   * from other groups with the same name. If this node runs a peer of the group, the request
+   * from other groups with the same name. If a peer on this node has joined the group, the request
    * carries the group's id, so that a peer of a different group with the same name rejects the
    * request. Such a peer still answers {@code Explain}, the request for a peer's diagnostics, so
    * that operators can find the misconfiguration.

@@ -56,9 +56,9 @@ final class SendQueue {
     private long bytes;
 
     /**
-     * True if a frame of this stream was dropped and the receiver cannot use data that follows a
-     * gap. Further non-urgent frames are then rejected until the backlog is empty, because they
-     * would only waste bandwidth.
+     * True if {@link #admit} has rejected a non-urgent frame of this stream and the receiver cannot
+     * use data that follows a gap. Further non-urgent frames are then rejected until the backlog is
+     * empty, because they would only waste bandwidth.
      */
     private boolean hasGap;
 

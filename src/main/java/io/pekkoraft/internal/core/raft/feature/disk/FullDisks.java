@@ -24,8 +24,9 @@ import java.util.TreeSet;
  * <p>While the peers that respond and have free space form a quorum, the leader stops sending
  * entries to followers with a full disk, and transfers leadership if its own disk is full. If a
  * quorum needs a peer with a full disk, the group's writer (the event store's actor that proposes
- * all writes) rejects all writes except those that delete data. The followers with a full disk then
- * receive entries again, because they can free space only by applying the entries that delete data.
+ * all writes) rejects writes that add data, but still accepts deletions. The followers with a full
+ * disk then receive entries again, because they can free space only by applying the entries that
+ * delete data.
  */
 public final class FullDisks implements PeerFeature {
   /**

@@ -27,9 +27,9 @@ import java.util.stream.Collectors;
  * Derives the list of a peer's current problems from its {@link PeerFacts}, to explain to an
  * operator why the peer (one member of a Raft group) is unhealthy or is not making progress.
  *
- * <p>Causes are usually listed before their effects, because a health check gives the first problem
- * that makes it fail as the reason. For example, a stalled disk is listed before the peer's lag
- * behind the leader.
+ * <p>Causes are usually listed before their effects, because the node's readiness check reports
+ * only one problem of a peer: the first that fails the check. For example, a stalled disk is listed
+ * before the peer's lag behind the leader.
  */
 public final class PeerDiagnosis {
   private final PeerFacts facts;

@@ -62,10 +62,11 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     TIMER(8),
     /**
      * Carries only a timestamp. The delays of the state machine's timers are measured with a clock
-     * that continues from the last timestamp in the log after a restart (see {@code ElapsedClock}).
-     * The time between that timestamp and the restart is not counted, so a pending timer fires that
-     * much later. To keep this time short, the leader appends such entries while a timer that was
-     * started with a delay is pending.
+     * that continues from the last timestamp in the log when a peer restarts (see {@code
+     * ElapsedClock}). That peer does not count the time between the timestamp and the restart, so a
+     * pending timer can fire that much later if the peer becomes the leader. To keep this time
+     * short, the leader appends such entries while a timer that was started with a delay is
+     * pending.
      */
     CLOCK(9),
     /**
