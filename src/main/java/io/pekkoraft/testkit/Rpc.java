@@ -153,8 +153,7 @@ public sealed interface Rpc {
     /**
      * Returns the name of the state machine timer that this entry fires, or empty if the entry does
      * not fire a timer. Such a timer is a command that the state machine has scheduled for later.
-     * The timer's command is not in the entry, because each peer has stored that command since the
-     * timer was started.
+     * {@link #command} does not return the timer's command.
      */
     public Optional<String> firedTimer() {
       return original

@@ -170,7 +170,8 @@ public final class EventStore {
    * event store) from the current time. After the cluster has run with clocks that were ahead, the
    * highest known offset is far ahead of the current time. The clock then adds about that distance
    * to the time, as a <em>bias</em>, so that offsets still advance with the time. All nodes must
-   * use the same bias.
+   * use the same bias. Otherwise, a write on a node with a smaller bias could get a lower offset
+   * than the write on another node that caused it.
    *
    * <p>On an idle node, the highest known offset would stand still while the time catches up. The
    * bias would therefore shrink, at different moments on different nodes. The periodic call

@@ -38,8 +38,7 @@ public final class Node implements Extension {
   /**
    * The path of a setting that marks a node as started by the {@code migrate} command, which copies
    * the data of another Pekko Persistence plugin into the event store. Only such a node may use a
-   * data directory (the directory that holds all of a node's data) in which that copy is
-   * unfinished.
+   * data directory (the directory that holds a node's data) in which that copy is unfinished.
    */
   public static final String MIGRATING = "pekko-raft-migration";
 

@@ -8,8 +8,8 @@ import java.util.function.Predicate;
  * deletes its events, for example after a snapshot, could remove them before a slow projection has
  * read them. A retained event is no longer visible to its entity, but its keys normally stay in the
  * database until every projection that needs the event has processed it, or until the deletion has
- * reached a maximum age. The code calls such events <em>held back</em>. The sweep (the background
- * removal of deleted keys) checks each event with {@link #keeps}.
+ * reached a maximum age. The code calls such events <em>held back</em>. Both the deleting write and
+ * the sweep (the background removal of the remaining keys) check each event with {@link #keeps}.
  *
  * <p>A deletion is identified by the offset of the write that performed it. An offset is the
  * position of a write in the order of all writes to the event store. For example, suppose that

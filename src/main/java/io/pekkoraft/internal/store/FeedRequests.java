@@ -14,9 +14,9 @@ import java.util.Optional;
  * persistence id. Projections are the only users of these requests. The requests are nevertheless
  * part of the store, because they read only the store's own data about events.
  *
- * <p>The store deletes events in two steps. A deletion first hides the events, and a <em>sweep</em>
- * then drops their keys from the database, often later in the background. If events are swept
- * before a projection has read them, the projection has a <em>gap</em>.
+ * <p>A deletion hides events at once. The store <em>sweeps</em> them (drops their keys from the
+ * database) in the same write or later in the background. If events are swept before a projection
+ * has read them, the projection has a <em>gap</em>.
  *
  * <p>A <em>removal</em> is one kind of deletion. It deletes a whole entity, as the operator
  * commands {@code delete-entity} and {@code erase} do, and has an offset like any other write. A

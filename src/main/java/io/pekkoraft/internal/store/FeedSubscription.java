@@ -4,7 +4,7 @@ import io.pekkoraft.internal.store.EventRequest.Fetch;
 import java.util.Optional;
 
 /**
- * Identifies the feed of one live query in an {@link EventRequest.Watch}. A feed is the sequence of
+ * Identifies one feed of a live query in an {@link EventRequest.Watch}. A feed is the sequence of
  * entries that a query reads, such as the events with one tag. The entries are ordered by offset,
  * which is the position of a write in the order of all writes. A watch is the long poll with which
  * a node waits for writes to an event group (a Raft group that stores some of the slices) after a

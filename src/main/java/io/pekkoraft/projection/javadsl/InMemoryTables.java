@@ -17,8 +17,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * var ann = tables.reader().table(CUSTOMERS).get("ann").toCompletableFuture().join();
  * }</pre>
  *
- * @param <R> the row type of the view's unnamed table, which is the table that {@link View#of}
- *     declares, or {@code Void} if the view has only named tables
+ * @param <R> the row type of the view's unnamed table, which is the table that {@link
+ *     View#of(String, Class)} declares, or {@code Void} if the view has only named tables
  */
 public final class InMemoryTables<R> {
   private final MemoryView<R> view;

@@ -11,7 +11,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * {@link io.pekkoraft.projection.javadsl.InMemoryTables}.
  *
  * @param <R> the type of the rows in the view's unnamed table, which is the table that {@link
- *     View#of} declares, or {@code Void} if the view has only named tables
+ *     View#of(String, Class)} declares, or {@code Void} if the view has only named tables
  */
 public final class InMemoryTables<R> {
   private final MemoryView<R> view;

@@ -35,7 +35,7 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Backs up a running cluster, verifies backups, and restores a backup into the data directories of
- * a new cluster. A data directory holds all data that one node stores. Obtain an instance from
+ * a new cluster. A data directory holds the data that one node stores. Obtain an instance from
  * {@link #of}, which also works in a cluster that does not use the replicated journal. The static
  * methods for verifying and restoring need no actor system. This class is thread-safe.
  *
@@ -51,8 +51,9 @@ import org.apache.pekko.annotation.ApiMayChange;
  * <ul>
  *   <li>All <em>event groups</em>, which hold the data of the event store, as they were at one
  *       common instant.
- *   <li>Each <em>machine group</em> (a state machine of the application that {@code ClusterRaft}
- *       runs), regardless of which nodes store it. Each is captured at a separate instant.
+ *   <li>Each <em>machine group</em> (a group that {@code ClusterRaft} runs for a state machine of
+ *       the application), regardless of which nodes store it. Each is captured at a separate
+ *       instant.
  *   <li>Each <em>plain group</em> (a group whose peers the application spawns itself) that has a
  *       peer on this node. Each is captured at a separate instant.
  * </ul>

@@ -37,8 +37,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * "pekko-raft"}, the event store starts with the actor system. If it includes only {@code
  * "pekko-raft-cluster"}, the cluster has no event store, and the methods that need the store throw
  * an {@link IllegalStateException}. If it includes neither, the first method that needs the store
- * starts it, and blocks while the node's data directory (which holds all data that the node stores)
- * is opened. {@link #backups} never starts the store.
+ * starts it, and blocks while the node's data directory (where the node stores its data) is opened.
+ * {@link #backups} never starts the store.
  *
  * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
  * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an

@@ -28,11 +28,11 @@ import picocli.CommandLine.Parameters;
  * Persistence), and consists of the tables that the projection of the same name fills. An instance
  * is the part of a projection that has one {@code ProjectionId} and its own offset.
  *
- * <p>Some commands and messages concern deleted events. A deletion at first only hides an event. A
- * projection that has not processed the event <em>holds it back</em>: the store keeps the event for
- * that projection, for a limited time. If the store discards the event before the projection has
- * processed it, the projection has a <em>gap</em>. The application or an operator can
- * <em>accept</em> a gap, and so agree to do without the events. An <em>erasure</em> removes the
+ * <p>Some commands and messages concern deleted events. A deletion hides an event from its entity
+ * at once. A projection that has not processed the event <em>holds it back</em>: the store keeps
+ * the event for that projection, for a limited time. If the store discards the event before the
+ * projection has processed it, the projection has a <em>gap</em>. The application or an operator
+ * can <em>accept</em> a gap, and so agree to do without the events. An <em>erasure</em> removes the
  * bytes of deleted data from the files of the nodes.
  */
 final class ProjectionCommands {

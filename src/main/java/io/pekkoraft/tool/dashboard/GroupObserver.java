@@ -30,8 +30,9 @@ import org.apache.pekko.stream.QueueOfferResult;
 
 /**
  * The actor that observes a Raft group and sends updates to the browser pages that are connected to
- * the {@link Dashboard}. There are three kinds of update: Raft events such as role changes,
- * periodic frames with the states of all peers, and samples of the messages between the peers.
+ * the {@link Dashboard}. Apart from control messages, such as a notice that a page has missed
+ * updates, there are three kinds of update: Raft events such as role changes, periodic frames with
+ * the states of all peers, and samples of the messages between the peers.
  *
  * <p>The actor polls the peers and samples their messages only while at least one page is
  * connected. It always records the Raft events, so that a page that connects later can show the

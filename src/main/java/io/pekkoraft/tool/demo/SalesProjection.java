@@ -28,8 +28,8 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * The read side of the ticket office demo: a projection that counts the sales and cancellations of
- * each show. The counts are kept in a view, which is a table that the nodes store and replicate
- * alongside the events. One node runs the projection, and any node can read the view.
+ * each show. The counts are kept in a view, here a single table, which the nodes store and
+ * replicate alongside the events. One node runs the projection, and any node can read the view.
  *
  * <p>Because the projection only increments counters, a skipped or repeated event would be visible
  * as a wrong count. This class is thread-safe.

@@ -18,8 +18,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Conversely, an application that has cluster settings but no cluster to join would wait forever.
  *
  * <p>The check must run before the first file is created, because a data directory (the directory
- * that holds all of a node's data) permanently keeps the mode (cluster or single JVM) in which it
- * was created.
+ * that holds a node's data) permanently keeps the mode (cluster or single JVM) in which it was
+ * created.
  */
 final class ClusterModeCheck {
   private static final String PROVIDER = "pekko.actor.provider";

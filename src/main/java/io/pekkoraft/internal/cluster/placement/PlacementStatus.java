@@ -76,7 +76,7 @@ public record PlacementStatus(
    * @param state the state of the directory
    * @param zone the zone of the node, or empty if no zone is configured
    * @param replicas the number of replicas of event groups and machine groups (the Raft groups that
-   *     run the application's state machines) in the directory
+   *     {@code ClusterRaft} runs) in the directory
    * @param leaders the number of these replicas that lead their groups
    * @param whyNoReplica an explanation for the operator if the directory is {@link State#UP} but
    *     has none of these replicas, and otherwise empty

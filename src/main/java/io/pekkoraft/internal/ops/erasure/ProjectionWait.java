@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * processed that event, the rows would remain on disk.
  *
  * <p>The wait queries all Raft groups of the event store, because a row may be stored in a
- * different group than the events from which it was derived. Deleted data is first only hidden, and
- * is <em>swept</em> when its keys have been removed in the background. The wait checks three
- * conditions, in this order:
+ * different group than the events from which it was derived. Deleted data is hidden at once, and is
+ * <em>swept</em> when its keys have been removed, either by the deleting write or later in the
+ * background. The wait checks three conditions, in this order:
  *
  * <ol>
  *   <li>The deleted events have been swept. The store normally sweeps them only when the offset of

@@ -352,12 +352,12 @@ final class ReplicaPass {
 
   /**
    * Waits until the replica no longer retains batches of writes from before this erasure, because
-   * those batches also contain the deleted payloads. A replica retains the batches that follow each
-   * of its checkpoints (point-in-time sets of its database files, which backups and replica copies
-   * read), so that the reader of the checkpoint can catch up. It also retains batches until the
-   * archive (the continuous backup) has stored them. Checkpoints are deleted when the erasure's
-   * deadline is near. Batches for the archive are always waited for, because dropping them would
-   * leave a gap in the archive.
+   * those batches also contain the deleted payloads. A replica normally retains the batches that
+   * follow each of its checkpoints (point-in-time sets of its database files, which backups and
+   * replica copies read), so that the reader of the checkpoint can catch up. It also retains
+   * batches until the archive (the continuous backup) has stored them. Checkpoints are deleted when
+   * the erasure's deadline is near. Batches for the archive are always waited for, because dropping
+   * them would leave a gap in the archive.
    */
   private State releaseBatches(Patience patience) {
     if (erasure.isEmpty()) {

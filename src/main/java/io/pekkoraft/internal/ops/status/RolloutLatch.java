@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Keeps a node with a new data directory (the directory that holds the data that the node stores)
- * from reporting itself ready until it is safe to stop another node.
+ * Keeps a node with a new data directory (the directory in which the node stores its data) from
+ * reporting itself ready until it is safe to stop another node.
  *
  * <p>A rolling update treats a ready node as the replacement of the node that it has just stopped,
  * and then stops the next node. If the replacement has an empty disk, the replicas of the stopped

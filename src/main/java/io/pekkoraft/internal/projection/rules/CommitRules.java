@@ -73,10 +73,10 @@ final class CommitRules {
    * The revision of the rows that the request writes. A later commit detects from a row's revision
    * whether the row has changed since it was read.
    *
-   * <p>The event store gives each write an increasing number, its <em>store offset</em>, which is
-   * unrelated to the projection offsets that a commit stores. The revision is the store offset of
-   * the Raft group's last write plus one. Each commit is itself a write and raises that store
-   * offset, so the next commit has a higher revision.
+   * <p>The event store gives each write an increasing number, its <em>store offset</em>, which must
+   * not be confused with the projection offsets that a commit stores. The revision is the store
+   * offset of the Raft group's last write plus one. Each commit is itself a write and raises that
+   * store offset, so the next commit has a higher revision.
    *
    * <p>The request's own store offset is not used as the revision, because the group's writer (the
    * actor that proposes the writes) assigns it later, and the rows would then have to be encoded on

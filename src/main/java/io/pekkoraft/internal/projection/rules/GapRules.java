@@ -13,9 +13,9 @@ import org.apache.pekko.Done;
 /**
  * Handles the requests that update the {@link ProjectionGap} of a build. A <em>build</em> is one
  * pass of a projection over the events. It begins when the projection is created, or when a
- * <em>rebuild</em> makes the projection process all events again. Deleted events stay in the store
- * for a while before they are physically removed. A build has a <em>gap</em> if such events were
- * removed before the build had processed them.
+ * <em>rebuild</em> makes the projection process all events again. Deleted events may stay in the
+ * store for a while before they are physically removed. A build has a <em>gap</em> if such events
+ * were removed before the build had processed them.
  *
  * <p>There are three requests:
  *
@@ -27,10 +27,10 @@ import org.apache.pekko.Done;
  *       turns that consent into an accepted gap ({@code USE}).
  *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
  *       offset of the store's latest write just before the build first reads that tag or type. The
- *       build still reads the earlier events, except those of entities that an operator had by then
- *       deleted as a whole with a command such as {@code delete-entity}. The build receives no
- *       event of such an entity, so it never sees a partial history, and the missing events are not
- *       a gap. See {@link SourceStarts}.
+ *       build still reads the earlier events, except those of entities that had by then been
+ *       deleted as a whole, for example with the command {@code delete-entity}. The build receives
+ *       no event of such an entity, so it never sees a partial history, and the missing events are
+ *       not a gap. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

@@ -26,13 +26,13 @@ import java.util.Optional;
  * offsets. During a rebuild, a view has two builds. This class examines only the <em>served</em>
  * build, which is the one that readers use.
  *
- * <p>Each instance of the projection reads the <em>entries</em> (events or durable states) of its
- * own <em>feed</em>, which is a tag or a slice range. It would be wrong to require that the offset
- * of each instance has reached the offset of the goal, because a feed may be idle. This class
- * therefore looks for the last entry of the feed up to the goal. For example, suppose that the goal
- * is offset 900 and an instance is at 700. If its feed has no entry from 701 to 900, the instance
- * is not behind. If the last such entry is 820, the reader waits until the instance has committed
- * 820.
+ * <p>Each instance of the projection reads the <em>entries</em> (events or durable states) of one
+ * or more <em>feeds</em>, such as a tag or a slice range of an entity type. It would be wrong to
+ * require that the offset of each instance has reached the offset of the goal, because a feed may
+ * be idle. This class therefore looks for the last entry of the feed up to the goal. For example,
+ * suppose that the goal is offset 900 and an instance is at 700. If its feed has no entry from 701
+ * to 900, the instance is not behind. If the last such entry is 820, the reader waits until the
+ * instance has committed 820.
  *
  * <p>This class sees only the data of the Raft group that stores the view. If other Raft groups
  * would have to be searched for unprocessed entries, this class leaves the decision to the reader's

@@ -10,11 +10,11 @@ import java.util.List;
  * <em>rebuild</em>, which processes all events again, begins a new build.
  *
  * <p>During a rebuild, an instance of a projection with a view (a set of tables in the event store)
- * fills both the build that is served to readers and the new build, and a failure in one build must
- * not stop the other. Such an instance therefore has two actors, one for even build numbers and one
- * for odd build numbers. Of two builds that exist at the same time, one is always even and the
- * other odd, so the actors need no coordination. The actor that fills the new build simply
- * continues when readers are switched to that build.
+ * normally fills both the build that is served to readers and the new build, and a failure in one
+ * build must not stop the other. Such an instance therefore has two actors, one for even build
+ * numbers and one for odd build numbers. Of two builds that exist at the same time, one is always
+ * even and the other odd, so the actors need no coordination. The actor that fills the new build
+ * simply continues when readers are switched to that build.
  */
 enum BuildSelector {
   /**

@@ -155,7 +155,7 @@ final class SourceOrder {
     queryPositions.computeIfPresent(query.feeds(), (feeds, position) -> Math.max(position, offset));
   }
 
-  // Methods that the run's stream calls
+  // Methods that the run calls before it opens the source, or that its stream calls
 
   /**
    * Sets the offset after which the source starts. This method must be called before the source is

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
  * <p>An entity is <em>removed</em> when it is deleted as a whole, either by an operator with the
  * command {@code delete-entity} or {@code erase}, or by the application through {@code
  * StoredEntities}. Its events are then marked as deleted, and are <em>swept</em> (physically
- * deleted) later. Normally, a build has a <em>gap</em> if events were swept before it had read
- * them, and its status then reports it as incomplete. If the events of every removed entity counted
- * as a gap, all new views (read models in the event store) of an application that has ever erased a
- * customer would be incomplete.
+ * deleted) in the same write or later. Normally, a build has a <em>gap</em> if events were swept
+ * before it had read them, and its status then reports it as incomplete. If the events of every
+ * removed entity counted as a gap, all new views (read models in the event store) of an application
+ * that has ever erased a customer would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. In a build
  * {@linkplain #isFromScratch from scratch}, the start is the offset of the store's latest write,

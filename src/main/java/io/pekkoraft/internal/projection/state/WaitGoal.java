@@ -192,7 +192,7 @@ public sealed interface WaitGoal {
     /**
      * Returns the positions of the retired instances that stopped before the event. An operator
      * retires an instance with {@code ctl retire} to declare that it no longer runs, so these
-     * positions will not advance.
+     * positions will not advance while the instances stay retired.
      *
      * <p>A position is omitted if the view is still expected to process its feed in the entity's
      * slice. For example, another instance may read that feed. If the view still reads other slices

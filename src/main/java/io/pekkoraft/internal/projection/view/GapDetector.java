@@ -35,13 +35,13 @@ import org.apache.pekko.Done;
  * Detects and records the gaps of one build of a projection. A build is the offsets and rows of a
  * projection since it was created or since a rebuild started.
  *
- * <p>Deleting an event only marks it, and the store <em>sweeps</em> (physically deletes) it later.
- * The store delays the sweep while a projection still needs the event, but only for a limited time.
- * A build has a <em>gap</em> if events were swept before it had read them. The application or an
- * operator can <em>accept</em> a gap, that is, agree to do without those events. Otherwise, the
- * build has <em>missed</em> the events, and operators get a warning. A running projection continues
- * with the remaining events in both cases. But a projection may not begin to read a feed with a gap
- * that nobody accepts (see {@link #admit}).
+ * <p>Deleting an event marks it as deleted, and the store <em>sweeps</em> (physically deletes) it
+ * in the same write or later. The store delays the sweep while a projection still needs the event,
+ * but only for a limited time. A build has a <em>gap</em> if events were swept before it had read
+ * them. The application or an operator can <em>accept</em> a gap, that is, agree to do without
+ * those events. Otherwise, the build has <em>missed</em> the events, and operators get a warning. A
+ * running projection continues with the remaining events in both cases. But a projection may not
+ * begin to read a feed with a gap that nobody accepts (see {@link #admit}).
  *
  * <p>A projection runs as one or more instances, one for each {@code ProjectionId}. An instance
  * reads <em>feeds</em>, such as a tag or a slice range of an entity type. The feeds that the store
@@ -54,10 +54,10 @@ import org.apache.pekko.Done;
  * passed offset 80, nothing would reveal the gap any more. So the instance's query continues only
  * after the gap has been recorded.
  *
- * <p>An entity is <em>removed</em> if an operator deletes it as a whole by naming its id. A build
- * <em>from scratch</em> relies on no results of an earlier build or of another projection. Such a
- * build ignores the entities that were removed before it began to read, so their swept events are
- * not a gap. See {@link SourceStarts}.
+ * <p>An entity is <em>removed</em> if an operator or the application deletes it as a whole by
+ * naming its id. A build <em>from scratch</em> relies on no results of an earlier build or of
+ * another projection. Such a build ignores the entities that were removed before it began to read,
+ * so their swept events are not a gap. See {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 

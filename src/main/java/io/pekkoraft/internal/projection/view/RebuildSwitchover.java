@@ -182,10 +182,10 @@ public record RebuildSwitchover(
     if (!isReady(state)) {
       return completedStage(false);
     }
-    // Also check that the rebuild has missed no events. The store first only marks an event as
-    // deleted, and physically removes ("sweeps") it later. An event that was swept before the
-    // rebuild had read it does not appear in the backlog, and the rebuild's stored state may not
-    // show the loss yet.
+    // Also check that the rebuild has missed no events. The store marks an event as deleted, and
+    // physically removes ("sweeps") it in the same write or later. An event that was swept before
+    // the rebuild had read it does not appear in the backlog, and the rebuild's stored state may
+    // not show the loss yet.
     var gaps = new GapDetector(stored, buildNumber);
     return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
         .thenCompose(

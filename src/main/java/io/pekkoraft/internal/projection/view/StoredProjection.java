@@ -29,8 +29,8 @@ import org.apache.pekko.Done;
  * the rows of its view (the read model that the projection fills). The projection's instances, the
  * readers of the view, and operator commands send their requests through this class.
  *
- * <p>A <em>build</em> is one set of the view's rows. A rebuild of the projection fills a second
- * build, and the view serves the old build to readers until the rebuild has finished.
+ * <p>A <em>build</em> is one set of the projection's offsets and rows. A rebuild of a view fills a
+ * second build, and the view serves the old build to readers until the rebuild has finished.
  *
  * <p>Each request is retried until the timeout, as described at {@link EventClient#ask}. Callbacks
  * on the returned stages must not block. This class is thread-safe.

@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The {@link BackgroundTasks} take base backups (full backups), verify the archive, and
  *       delete expired data.
  *   <li>The {@link MachineSnapshotTask} uploads snapshots of the machine groups, which are the Raft
- *       groups that run the application's own state machines.
+ *       groups that {@code ClusterRaft} runs.
  * </ul>
  *
  * Every node on which the archive is enabled runs these jobs, but only the node that leads the

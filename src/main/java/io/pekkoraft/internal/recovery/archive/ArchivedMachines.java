@@ -17,9 +17,9 @@ import java.util.stream.LongStream;
  * machine group is a Raft group that runs one of the application's own state machines on nodes that
  * the library chooses.
  *
- * <p>Archive segments (the frequent uploads of new events) cannot hold the commands of these
- * groups, because a restore does not have the application's classes and so could not apply the
- * commands. Instead, the archiver (the node that writes the archive) periodically stores a
+ * <p>Archive segments (the frequent uploads of the event store's writes) cannot hold the commands
+ * of these groups, because a restore does not have the application's classes and so could not apply
+ * the commands. Instead, the archiver (the node that writes the archive) periodically stores a
  * <em>set</em> with one snapshot of each group, in the format of a backup. A restore uses the
  * newest set that is not later than its target time. If there is no such set after its base backup
  * (the full backup from which it starts), the restore uses the snapshots in the base backup.

@@ -24,8 +24,9 @@ import java.util.function.LongSupplier;
  * {@linkplain ArchiveGeneration archive generation} is a period in which a single node writes to
  * the archive, and has its own folder.
  *
- * <p>The job opens a <em>consistent cut</em>, which is the data of all groups as of a single
- * instant. It then uploads the cut's files, one chunk per step, and reads them back to verify them.
+ * <p>The job opens a <em>consistent cut</em>, which contains the event store's data as of a single
+ * instant, together with snapshots of the application's own Raft groups. It then uploads the cut's
+ * files, one chunk per step, and reads them back to verify them.
  *
  * <p>A step throws if the backup fails, or if this node is no longer writing the archive generation
  * in which the backup began. In that case, {@link #close} deletes the files of the incomplete

@@ -12,10 +12,10 @@ import java.util.function.IntConsumer;
 
 /**
  * Uploads snapshot sets to the backup archive for the {@link MachineSnapshotTask}. A set contains
- * snapshots of the machine groups, which are the Raft groups that run the application's own state
- * machines (see {@link ArchivedMachines}). Each set is stored in its own numbered folder, and
- * starts with a manifest that lists its files. The folders belong to an {@link ArchiveGeneration},
- * a period in which a single node writes the archive.
+ * snapshots of the machine groups, which are the Raft groups that {@code ClusterRaft} runs (see
+ * {@link ArchivedMachines}). Each set is stored in its own numbered folder, and starts with a
+ * manifest that lists its files. The folders belong to an {@link ArchiveGeneration}, a period in
+ * which a single node writes the archive.
  *
  * <p>The archive's contents do not reliably show which folder is unused: an upload that has timed
  * out may still arrive, and the archive looks empty while its file system is not mounted. In both

@@ -78,8 +78,8 @@ public final class OrderlyStop {
 
   /**
    * How long to wait for the archiver (the node that writes the archive) to upload all remaining
-   * data. That data includes snapshots of the machine groups, which are the Raft groups that run
-   * the application's own state machines. The timeout is long because these snapshots may be large.
+   * data. That data includes snapshots of the machine groups, which are the Raft groups that {@code
+   * ClusterRaft} runs. The timeout is long because these snapshots may be large.
    */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(10);
 

@@ -126,9 +126,9 @@ public final class RollForward {
   }
 
   /**
-   * Returns the archived snapshots from which the machine groups (the Raft groups that run the
-   * application's own state machines) are restored. These are the newest snapshots that are not
-   * later than the end of the restore.
+   * Returns the archived snapshots from which the machine groups (the Raft groups that {@code
+   * ClusterRaft} runs) are restored. These are the newest snapshots that are not later than the end
+   * of the restore.
    *
    * <p>Snapshots are uploaded separately from the segments, so the newest snapshots may be later
    * than the archive's last segment. A restore to the very end of the archive uses these snapshots

@@ -233,8 +233,7 @@ public final class BackupDirectory {
 
   /**
    * Returns the folders of the earlier backups in the same archive to which this backup refers for
-   * the snapshots of unchanged machine groups (the Raft groups that run the application's own state
-   * machines).
+   * the snapshots of unchanged machine groups (the Raft groups that {@code ClusterRaft} runs).
    */
   public Collection<String> referencedFolders() {
     return manifest.unchangedMachineGroups().values();

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * Remembers the most recent complete backup that this node knows about, so that the age of the
  * backup can be reported and an alert can be raised when it is too old. {@link BackupNode} passes
  * in both the backups that this node takes and the backups that other nodes report. If the node has
- * a data directory (the directory for all data that it stores), the information is stored there, so
+ * a data directory (the directory in which it stores its data), the information is stored there, so
  * it survives a restart. This class is thread-safe.
  */
 final class LastBackup {

@@ -20,9 +20,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Writes the Raft state of a restored data directory (the directory for all data that one node
- * stores): the directory's id, the placement table (which assigns replicas to data directories),
- * and for each peer a log that starts with a snapshot. A restore creates new Raft groups instead of
+ * Writes the Raft state of a restored data directory (the directory in which a node stores its
+ * data): the directory's id, the placement table (which assigns replicas to data directories), and
+ * for each peer a log that starts with a snapshot. A restore creates new Raft groups instead of
  * continuing the old logs, so each peer is written as a founding member of its group in the {@link
  * NewCluster}, that is, as one of the peers with which the group is first started.
  *

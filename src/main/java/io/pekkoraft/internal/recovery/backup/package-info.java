@@ -8,8 +8,8 @@
  * event store's entities) at one instant, {@code BackupSource} reads the groups' database
  * checkpoints, {@code BackupStream} sends the files, and {@code BackupWriter} stores them. During a
  * restore, {@code StagedGroups} turns the files back into databases, and {@code RestoredPeers}
- * writes the rest of a data directory (the directory that holds all data of a node). The package
- * {@code standby} runs these steps for every restore of a cluster, not only for a standby cluster
- * (a restore that keeps applying new writes from the archive).
+ * writes the rest of a data directory (the directory that holds a node's data). The package {@code
+ * standby} runs these steps for every restore of a cluster, not only for a standby cluster (a
+ * restore that keeps applying new writes from the archive).
  */
 package io.pekkoraft.internal.recovery.backup;

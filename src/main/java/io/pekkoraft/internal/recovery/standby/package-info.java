@@ -1,8 +1,8 @@
 /**
- * Restores data directories (each holds all data that one node stores) from a backup or from the
- * archive (the continuous backup, which consists of base backups and of segments with the later
- * writes). A <em>standby</em> is a restore that keeps applying new segments until an operator
- * promotes it to a new cluster.
+ * Restores data directories (each holds one node's data) from a backup or from the archive (the
+ * continuous backup, which consists of base backups and of segments with the later writes). A
+ * <em>standby</em> is a restore that keeps applying new segments until an operator promotes it to a
+ * new cluster.
  *
  * <p>Each future node runs a {@code Standby} for its own {@code StandbyDirectory}. The nodes never
  * communicate directly, but share a few stored objects through {@code StandbyCoordination}. A

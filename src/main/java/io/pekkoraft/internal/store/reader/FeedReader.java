@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * Runs one query against the event store, and delivers the query's entries in offset order, in
  * chunks. {@link NodeReaders} creates the readers of a node.
  *
- * <p>A feed is an ordered sequence of entries, such as all events with one tag. Its entries are
+ * <p>A feed is an ordered sequence of entries, such as all events with one tag. Its entries can be
  * spread over several event groups (the Raft groups that each store a share of the entities), and
  * the groups commit independently. The reader therefore keeps a {@link FeedCursor} for each feed in
- * each group, and merges the entries of these cursors. It delivers an entry only when no cursor can
- * still produce an earlier entry. For this it uses each group's <em>watermark</em>, an offset at or
- * below which the group will commit no further write. For example, if group A has an entry at
- * offset 100 and the watermark of group B is 90, the reader asks B to raise its watermark before it
- * delivers the entry.
+ * each group that stores some of the feed's slices, and merges the entries of these cursors. It
+ * delivers an entry only when no cursor can still produce an earlier entry. For this it uses each
+ * group's <em>watermark</em>, an offset at or below which the group will commit no further write.
+ * For example, if group A has an entry at offset 100 and the watermark of group B is 90, the reader
+ * asks B to raise its watermark before it delivers the entry.
  *
  * <p>A <em>live</em> query keeps waiting for new entries, whereas a <em>current</em> query
  * completes after the entries that existed when it started. While the consumer processes a chunk,
@@ -98,10 +98,9 @@ public final class FeedReader {
   private volatile long behindSinceMillis = CAUGHT_UP;
 
   /**
-   * The callback for a gap. Deleted events at first stay in the database, where a projection can
-   * still read them. A gap occurs if they are physically removed before the projection has read
-   * them. Empty if this reader does not belong to a projection. See {@link
-   * NodeReaders#openForProjection}.
+   * The callback for a gap. Deleted events may stay in the database for a while, where a projection
+   * can still read them. A gap occurs if they are physically removed before the projection has read
+   * them. Empty unless this reader was opened with {@link NodeReaders#openForProjection}.
    */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 

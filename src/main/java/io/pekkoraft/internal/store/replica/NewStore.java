@@ -184,8 +184,8 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Closes the database, and durably moves it into a data directory (the directory for all data
-   * that a node stores) as the replica of a peer in a new group. The database keeps its {@link
+   * Closes the database, and durably moves it into a data directory (the directory in which a node
+   * stores its data) as the replica of a peer in a new group. The database keeps its {@link
    * ErasureMark}, so the node knows if it still has to remove deleted data from the files. The
    * database must be on the same file system as the data directory, because it is moved by
    * renaming.

@@ -25,9 +25,9 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * The part of the event store that is on this node: the {@code state} directory within the data
- * directory (which holds all data that the node stores), with one {@link Replica} for each event
- * group that the node hosts. An event group is a Raft group that stores a share of the entities.
- * Its data changes in <em>batches</em>, which are numbered, atomic sets of puts and deletes.
+ * directory (which holds the node's data), with one {@link Replica} for each event group that the
+ * node hosts. An event group is a Raft group that stores a share of the entities. Its data changes
+ * in <em>batches</em>, which are numbered, atomic sets of puts and deletes.
  *
  * <p>Peers, readers and background jobs find the local replicas through this extension. The jobs
  * include backups, the <em>scrub</em>, which checks for corrupt data, and the <em>erasure</em>,

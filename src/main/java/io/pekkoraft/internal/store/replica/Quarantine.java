@@ -53,8 +53,8 @@ public final class Quarantine {
   /**
    * Describes a database in the quarantine.
    *
-   * @param name the path of the database relative to the data directory (which holds all data of
-   *     the node), such as {@code state/events-0.p1/damaged-17}
+   * @param name the path of the database relative to the data directory (which holds the node's
+   *     data), such as {@code state/events-0.p1/damaged-17}
    * @param isOutvoted true if the database's data differs from the majority of the replicas and the
    *     database has not been released for deletion
    * @param reason why the database was marked as damaged

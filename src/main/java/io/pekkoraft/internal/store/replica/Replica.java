@@ -109,11 +109,14 @@ public final class Replica implements ReplicaStore {
    * The resources that all replicas of a node share.
    *
    * @param onDropped schedules an erasure of deleted data from the node's files (see {@link
-   *     DroppedReplicas#add}). It is called when a database is discarded or quarantined, and when a
-   *     copy from another node starts. The first argument is the pending erasure of that database
-   *     or copy, if any. The second is true if the database may have fallen behind its group and
-   *     missed deletions. Those deletions may be old if the node was down, so a node that has just
-   *     started then begins the erasure early
+   *     DroppedReplicas#add}). A database's data can outlast the database in the Raft write-ahead
+   *     log, in checkpoints and in the quarantine, so the erasure covers these files too. The
+   *     callback is called when a database is discarded or quarantined, and when a copy from
+   *     another node starts. The first argument is the pending erasure of that database or copy, if
+   *     any. The second is true if the database may have fallen behind its group and missed
+   *     deletions. Those deletions may be old if the node was down, so a node that has just started
+   *     then begins the erasure within minutes, instead of waiting the usual half of {@code
+   *     event-store.erase-within}
    */
   record Shared(
       StoreFiles files,

@@ -29,8 +29,8 @@ import java.util.function.Consumer;
  */
 public interface StorageEngine extends AutoCloseable {
   /**
-   * The name of the event store's directory within a node's data directory (the directory for all
-   * data that the node stores).
+   * The name of the event store's directory within a node's data directory (the directory in which
+   * the node stores its data).
    */
   String DIRECTORY = "state";
 

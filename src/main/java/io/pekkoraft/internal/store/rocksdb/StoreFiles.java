@@ -24,7 +24,7 @@ public interface StoreFiles extends AutoCloseable {
    * Idempotent.
    *
    * @param directory the event store's directory, whose parent is the node's data directory (the
-   *     directory for all data that the node stores)
+   *     directory in which the node stores its data)
    */
   void claim(Path directory);
 

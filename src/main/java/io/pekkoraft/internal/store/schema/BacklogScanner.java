@@ -25,9 +25,10 @@ import java.util.stream.Stream;
  * each feed, which is the offset up to which it has processed the feed. For each position, this
  * class searches the feed's index for the first and the last entry after that offset.
  *
- * <p>The search reads the index keys without checking whether their events are deleted. A deletion
- * at first only hides an event, and the event counts until a background task has removed its keys.
- * This is intended, because the projection may still receive the event until then.
+ * <p>The search reads the index keys without checking whether their events are deleted. The keys of
+ * a deleted event may remain, for example while the event is retained for a projection, and the
+ * event counts until they have been removed. This is intended, because the projection may still
+ * receive the event until then.
  */
 final class BacklogScanner {
   /**

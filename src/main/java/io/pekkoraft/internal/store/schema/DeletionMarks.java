@@ -28,8 +28,8 @@ import java.util.function.Predicate;
  * before it processed them (a <em>gap</em>). An instance collects the marks for the events of one
  * persistence id, and the static methods access the stored marks.
  *
- * <p>A deletion first only hides events, and a <em>sweep</em> drops their keys, often later in the
- * background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
+ * <p>A deletion hides events, and a <em>sweep</em> drops their keys, in the same write or later in
+ * the background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
  * records the highest offset among the swept events. An event's offset is its position in the order
  * of all writes. For example, if the mark for a tag has offset 80, a projection that has processed
  * that tag only up to offset 50 has a gap. A mark identifies its topic by a hash instead of by

@@ -10,10 +10,11 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  * The <em>head record</em> of a persistence id, which holds the id's sequence numbers and revision.
  *
  * <p>The head record determines which of the id's other keys are visible. A single write of the
- * head record can therefore delete any amount of data atomically, and a background <em>sweep</em>
- * removes the hidden keys afterward (see {@link DeletionRules}). For example, with {@code sweptTo}
- * 3, {@code deletedTo} 5 and {@code highest} 8, the keys of events 1 to 3 have been removed, events
- * 4 and 5 are deleted but still have keys, and events 6 to 8 are visible.
+ * head record can therefore delete any amount of data atomically. The same write removes as many of
+ * the hidden keys as it can, and a background <em>sweep</em> removes the rest (see {@link
+ * DeletionRules}). For example, with {@code sweptTo} 3, {@code deletedTo} 5 and {@code highest} 8,
+ * the keys of events 1 to 3 have been removed, events 4 and 5 are deleted but still have keys, and
+ * events 6 to 8 are visible.
  *
  * <p>A deletion of the <em>whole entity</em> deletes all its events and snapshots. It also deletes
  * the durable state, unless the request asks to keep that state.

@@ -36,8 +36,8 @@ import java.util.TreeMap;
  * fit, {@code readTo} becomes 89.
  *
  * <p>The index may also list <em>hidden</em> events, which this reader must not see (see {@link
- * #isHidden}). For example, the keys of a deleted event remain until a <em>sweep</em> drops them,
- * often later in the background. The <em>head record</em> of a persistence id ({@link EntityHead})
+ * #isHidden}). For example, the keys of a deleted event may remain until a background
+ * <em>sweep</em> drops them. The <em>head record</em> of a persistence id ({@link EntityHead})
  * tells which of its events are completely written and which are deleted. Each persistence id with
  * hidden events also has a <em>mark</em>, which is a key that flags an unfinished write or deleted
  * events that have not been swept (see {@link Keys}).

@@ -27,7 +27,7 @@ import java.util.function.ObjLongConsumer;
  * stores a share of the event store's entities.
  *
  * <p>A large write is stored with several Raft commands, and this class omits it until the last
- * command has been applied. This class also omits deleted data, which keeps its keys until a
+ * command has been applied. This class also omits deleted data, which may keep its keys until a
  * background <em>sweep</em> drops them. This class throws a {@link MissingData} error if data that
  * should exist is missing.
  *

@@ -46,10 +46,11 @@ import java.util.zip.CRC32C;
  * t offset                an earlier time mark, which starts at the offset
  * </pre>
  *
- * <p><b>Deletions.</b> A deletion at first only hides data, and a background <em>sweep</em> drops
- * its keys later. The sweep <em>holds</em> (keeps) deleted events that a projection has not
- * processed yet, but only until their deletion reaches a certain age. To determine that age, the
- * hold mark lists the id's deletions whose events are not swept yet, each with its offset.
+ * <p><b>Deletions.</b> A deletion hides data, and a <em>sweep</em> drops its keys, in the same
+ * write or later in the background. The sweep <em>holds</em> (keeps) deleted events that a
+ * projection has not processed yet, but only until their deletion reaches a certain age. To
+ * determine that age, the hold mark lists the id's deletions whose events are not swept yet, each
+ * with its offset.
  *
  * <p>A <em>removal</em> is a deletion of a whole entity, after which new projections ignore the
  * entity. The field "removal" is the offset of that deletion, and "tombstone" is the sequence
@@ -71,9 +72,9 @@ import java.util.zip.CRC32C;
  * writes that sweeps data can therefore contain a delete of this key, which only tells the replicas
  * that the data was deleted "age" milliseconds ago.
  *
- * <p><b>Repairs.</b> A repair is an operator's change to an entity's history, such as replacing the
- * payload of an event. An undeletion writes a deleted entity again, from the backup archive, and
- * gives its events new offsets. The field "checksum" is a checksum of the id.
+ * <p><b>Repairs.</b> A repair is an administrative change to an entity's history, such as replacing
+ * the payload of an event. An undeletion writes a deleted entity again, from the backup archive,
+ * and gives its events new offsets. The field "checksum" is a checksum of the id.
  *
  * <pre>
  * o slice checksum        the offset of the id's last repair: see {@link RepairFence}

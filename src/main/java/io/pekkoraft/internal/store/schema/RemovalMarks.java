@@ -21,10 +21,10 @@ import java.util.function.Predicate;
  * Writes and reads <em>removal marks</em>, which let a projection detect that events of a removed
  * entity were dropped before it processed them (a <em>gap</em>).
  *
- * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity, and a <em>sweep</em> then
- * drops the keys of the entity's events. Projections that start from scratch after the removal
- * ignore the entity. In this class, a projection <em>starts</em> when it first begins to read a tag
- * or an entity type, so a restart does not count.
+ * <p>A <em>removal</em> ({@link EntityRemoval}) deletes a whole entity, and a <em>sweep</em> drops
+ * the keys of the entity's events, in the same write or later. Projections that start from scratch
+ * after the removal ignore the entity. In this class, a projection <em>starts</em> when it first
+ * begins to read a tag or an entity type, so a restart does not count.
  *
  * <p>There is one removal mark for each removal and each {@link FeedTopic} (what a query selects,
  * such as a tag). The mark identifies its topic by a hash. It holds two offsets, which are

@@ -14,9 +14,9 @@ import java.util.Optional;
 /**
  * Adds pages of new entries to the reply to a <em>watch</em>. A watch is the long poll with which a
  * node waits for writes to an event group (one of the event store's Raft groups) on behalf of its
- * live queries. Each query subscribes to its feed (the entries that the query reads), and a page in
- * the reply saves the query a separate fetch request. The pages are read by {@link FeedScan}, just
- * as for an ordinary fetch.
+ * live queries. A query can subscribe to its feeds (the sequences of entries that it reads), and a
+ * page in the reply saves the query a separate fetch request. The pages are read by {@link
+ * FeedScan}, just as for an ordinary fetch.
  *
  * <p>All live queries of a node share the reply, so a problem of one query must neither fail the
  * other queries nor make the reply large. A page is therefore omitted if reading it fails, if it

@@ -132,8 +132,9 @@ final class ScrubPosition {
   }
 
   /**
-   * Records the progress of a replica's comparison. An empty {@code nextKey} means that the
-   * comparison has finished, and removes the replica's entry.
+   * Records the progress of a replica's comparison. In this method, an empty {@code nextKey} means
+   * that the comparison has finished, and removes the replica's entry. In the result of {@link
+   * #keysOf}, it means that the comparison starts at the first key.
    */
   void setKeys(Replica replica, KeyPlace place) {
     keys.compute(replica.name(), (name, old) -> place.nextKey().length == 0 ? null : place);

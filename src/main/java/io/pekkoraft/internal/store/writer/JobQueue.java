@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>The queue outlives each {@link WriterSession} (one period in which this node is the group's
  * writer), so a write that one session returns unfinished keeps its position among the jobs of its
  * persistence id. The queue also schedules the writer's own <em>sweeps</em>, which are requests
- * that remove the keys of deleted data in the background.
+ * that remove the remaining keys of deleted data in the background.
  */
 final class JobQueue {
 

@@ -64,9 +64,9 @@ final class LargeSnapshots {
 
   /**
    * Immediately adds the remaining steps of the pending snapshots to the pipeline, up to the last
-   * snapshot that was sent by one of the evicted (downed) nodes. The caller is about to add the
-   * step after which no write of these nodes may be stored (see {@link NodeFencing}), so their
-   * snapshots must precede that step.
+   * snapshot that was sent by a node that has been evicted (ordered to leave the cluster). The
+   * caller is about to add the step after which no write of these nodes may be stored (see {@link
+   * NodeFencing}), so their snapshots must precede that step.
    *
    * @param evicted the uids of the evicted nodes
    */

@@ -6,10 +6,10 @@ import io.pekkoraft.internal.store.schema.FencedNodes;
 import java.util.List;
 
 /**
- * Makes a {@link WriterSession} reject the requests of nodes that the cluster has evicted (downed),
- * but that may still be running. Such a node is called <em>fenced</em>. The session is the only
- * writer of a Raft group of the event store (this library's replicated journal). It proposes its
- * writes to the group in numbered batches, which are committed in order.
+ * Makes a {@link WriterSession} reject the requests of nodes that the cluster has evicted (ordered
+ * to leave), but that may still be running. Such a node is called <em>fenced</em>. The session is
+ * the only writer of a Raft group of the event store (this library's replicated journal). It
+ * proposes its writes to the group in numbered batches, which are committed in order.
  *
  * <p>For example, node A is evicted, and one of its entities restarts on node B, where it recovers
  * the events 1 to 5. If a delayed write of event 6 from A were stored after that, the new actor

@@ -25,10 +25,11 @@ import java.util.function.LongSupplier;
  * expired.
  *
  * <p>A deletion hides events from their entity at once. If their keys were also removed from the
- * database at once, a projection that is behind would miss the events. The keys therefore stay for
- * a limited time, and the code calls such events "held" or "held back". A <em>sweep</em> is a
- * request that removes the keys for one persistence id. A deletion is identified by its
- * <em>offset</em>, which is its position in the order of all writes.
+ * database at once, a projection that is behind would miss the events. The keys of events that a
+ * projection may still need therefore stay for a limited time, and the code calls such events
+ * "held" or "held back". A <em>sweep</em> is a request that removes such keys for one persistence
+ * id. A deletion is identified by its <em>offset</em>, which is its position in the order of all
+ * writes.
  *
  * <p>A sweeper belongs to a {@link WriterSession}, which executes the group's requests on the
  * leader's node. The sweeper works in rounds, with a pause before each round. It is idle while no

@@ -64,7 +64,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>An <em>offset</em> is the position of a write in the order in which queries deliver events.
  *       The {@link Watermark} promises queries that no further write will commit at or below a
  *       certain offset.
- *   <li>A <em>sweep</em> is a request that removes the keys of deleted data in the background.
+ *   <li>A <em>sweep</em> is a request that does leftover work in the background, such as removing
+ *       the keys of deleted data.
  *   <li>A <em>view</em> is a read model in the event store that a projection fills.
  *   <li>{@link NodeFencing} is different from the fence. It rejects the requests of nodes that were
  *       evicted from the cluster, whereas the fence rejects the batches of deposed writers.
@@ -447,7 +448,8 @@ final class WriterSession {
       jobs.end(job, write.result(), null);
     }
     if (write.followUp().sweeps()) {
-      // Schedule a sweep to remove the keys, because a deletion only hides them.
+      // Schedule a sweep for the work that this write has left, such as removing the keys that did
+      // not fit into its batch.
       jobs.sweep(job.request instanceof Sweep sweep ? sweep : new Sweep(job.persistenceId()));
     }
   }

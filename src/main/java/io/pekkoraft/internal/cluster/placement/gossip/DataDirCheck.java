@@ -34,8 +34,8 @@ public final class DataDirCheck {
   /**
    * Orders nodes by the size of their clusters. The first criterion is the number of open data
    * directories that the node can reach. The second is the number of directories that its table
-   * lists and does not mark as lost (unreachable for too long). If the nodes of two clusters find
-   * each other, those of the larger cluster keep running.
+   * lists and does not mark as lost (no longer expected to return). If the nodes of two clusters
+   * find each other, those of the larger cluster keep running.
    */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())

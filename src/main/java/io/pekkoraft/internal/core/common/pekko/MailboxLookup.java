@@ -39,10 +39,10 @@ public final class MailboxLookup {
    * Returns the key that selects the event loop of an actor. Actors with the same key share an
    * event loop.
    *
-   * <p>The key is derived from the actor's topmost ancestor on the same dispatcher, or from the
-   * actor itself if its parent uses another dispatcher. If that actor's name {@linkplain
-   * #nameInGroup contains a group}, the key is the hash code of the group name. Otherwise the key
-   * is that actor's uid.
+   * <p>This method starts at the actor, and moves up from child to parent as long as the parent
+   * uses the same dispatcher. The key is derived from the actor at which it stops. If that actor's
+   * name {@linkplain #nameInGroup contains a group}, the key is the hash code of the group name.
+   * Otherwise the key is that actor's uid.
    */
   public static int loopKey(Runnable mailbox) {
     var top = ((Mailbox) mailbox).actor();

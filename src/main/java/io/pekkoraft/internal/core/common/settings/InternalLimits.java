@@ -269,7 +269,7 @@ public record InternalLimits(
    * @param tlsReloadInterval the time after which new connections use certificates that have been
    *     replaced
    * @param scrubRate the normal number of bytes per second that the scrub (the background
-   *     verification of the event store's data) reads. The scrub raises its rate if it could not
+   *     verification of a node's stored data) reads. The scrub raises its rate if it could not
    *     otherwise read all data in half of the configured scrub interval
    * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
    *     default is enough for 5 TiB a day

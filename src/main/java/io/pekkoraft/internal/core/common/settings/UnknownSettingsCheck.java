@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /**
  * Rejects configuration keys under {@code pekko-raft} that are not settings of this library. If a
  * misspelled or removed key were ignored, a node could start with an empty data directory (the
- * directory for all data that the node stores), or with different replicas than intended.
+ * directory in which the node stores its data), or with different replicas than intended.
  */
 public final class UnknownSettingsCheck {
   private static final String ROOT = "pekko-raft";

@@ -141,8 +141,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     if (verdict != SenderCheck.Verdict.ACCEPT) {
       // Drop the message, for example because its sender belongs to another group or has lost its
       // disk (see SenderCheck). The verdict WITHDRAW means that the fault lies with this peer,
-      // which has lost its disk or was started with the wrong data directory (the directory with
-      // all of a node's stored data), and so must not campaign or lead.
+      // which has lost its disk or was started with the wrong data directory (the directory with a
+      // node's stored data), and so must not campaign or lead.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();

@@ -58,8 +58,8 @@ public interface QueryObserver extends Attributes.Attribute {
    *
    * <p>If an operator deleted a whole entity (with the command {@code delete-entity} or {@code
    * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
-   * #reachesGap} for them. The store physically removes deleted events only gradually, so a new
-   * projection could otherwise receive the entity's last events without its first ones.
+   * #reachesGap} for them. The store may physically remove deleted events in several steps, so a
+   * new projection could otherwise receive the entity's last events without its first ones.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 

@@ -34,8 +34,8 @@ import java.util.concurrent.CompletionStage;
  * entries that were imported from another journal or event store, so those entries are selected by
  * their timestamps.
  *
- * @param ranges the reply of each event group that stores slices of the query's feed (the entries
- *     that it reads), by group number
+ * @param ranges the reply of each event group that stores slices of the query's feeds (the
+ *     sequences of entries that it reads), by group number
  */
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {

@@ -56,7 +56,7 @@ public record PeerIdentity(
   /**
    * Returns the identity of this peer after {@code group} has reported that it has recorded a
    * different incarnation for the peer. This happens if the peer has lost its disk or was started
-   * with another data directory (the directory in which its node stores all data). The returned
+   * with another data directory (the directory in which its node stores its data). The returned
    * identity belongs to no group.
    */
   public PeerIdentity mismatchReportedBy(GroupId group) {
