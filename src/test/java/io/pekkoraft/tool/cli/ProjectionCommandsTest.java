@@ -448,7 +448,8 @@ class ProjectionCommandsTest {
 
     nodes.kill("worker");
     assertThat(await(admin.status("last")).state()).isEqualTo(State.UNKNOWN);
-    assertThat(ctl("drop", "last", "--yes").exits(ExitCode.FAILED).err()).contains("may run");
+    assertThat(ctl("drop", "last", "--yes").exits(ExitCode.FAILED).err())
+        .contains("may be running");
 
     Cluster.get(nodes.system("store")).down(nodes.address("worker"));
     awaitState("last", State.STOPPED);
