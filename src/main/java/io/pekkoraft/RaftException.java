@@ -230,8 +230,8 @@ public abstract sealed class RaftException extends RuntimeException {
 
   /**
    * Indicates that the request failed without changing the state. Usually the application's code,
-   * such as a command or query handler, has thrown an exception. The exception also occurs if an
-   * operator made all peers skip the command, or if the event store cannot read a stored record.
+   * such as a command or query handler, has thrown an exception. The exception also occurs if all
+   * peers skipped the command, or if the event store cannot read a stored record.
    */
   public static final class CommandFailed extends RaftException {
     private static final long serialVersionUID = 1L;

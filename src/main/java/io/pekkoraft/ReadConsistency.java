@@ -67,8 +67,8 @@ public sealed interface ReadConsistency {
 
   /**
    * A read that sees at least all writes up to {@code index}. A peer that has applied that index
-   * can answer even if there is no leader. A client usually obtains the index from an earlier
-   * {@link IndexedResult}.
+   * can normally answer even if there is no leader. A client usually obtains the index from an
+   * earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {

@@ -38,10 +38,10 @@ import org.apache.pekko.serialization.Serialization;
  * RaftException.CommandFailed} and the state does not change. An I/O error (even as the cause of
  * another exception) or any other error, such as an {@code OutOfMemoryError}, does not count as the
  * command's result, because other peers may be able to apply the command. The peer then retries the
- * command. It applies no further entries until an attempt succeeds, or until an operator makes all
- * peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place, such
- * an error restarts the peer instead, because it may have interrupted a change. The peer then
- * rebuilds the state from its snapshot and its log.
+ * command. It applies no further entries until an attempt succeeds, or until all peers skip the
+ * command with {@code RaftAdmin.skipEntry}. If the state is changed in place, such an error
+ * restarts the peer instead, because it may have interrupted a change. The peer then rebuilds the
+ * state from its snapshot and its log.
  *
  * @param <State> the type of the replicated state
  */

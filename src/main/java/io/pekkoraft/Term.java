@@ -5,9 +5,8 @@ package io.pekkoraft;
  * and has at most one leader (§5.1).
  *
  * @param value the number of the term, which is normally 0 before the first election and increases
- *     with each election. A group that could be replacing an earlier group starts at a high term
- *     instead, so that it does not repeat that group's terms; see {@link
- *     StateMachine#issuesFencingTokens()}
+ *     with each election. Some groups start at a high term instead, so that they do not repeat the
+ *     terms of an earlier group; see {@link StateMachine#issuesFencingTokens()}
  */
 public record Term(long value) implements Comparable<Term> {
   /** The term before the first election. */

@@ -4,8 +4,8 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Identifies a Raft group independently of its name. The id is a number, usually random, that is
- * chosen when the group is bootstrapped. It lets a peer recognize messages from a different group
- * that has the same name.
+ * chosen when the group is formed. It lets a peer recognize messages from a different group that
+ * has the same name.
  */
 @ApiMayChange
 public record GroupId(long value) {

@@ -141,13 +141,13 @@ public record Problem(
     /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
     /**
-     * The peer is behind its leader, and its disk is full. The leader sends no log entries to such
-     * a peer, unless the peers with free space are too few for a quorum.
+     * The peer is behind its leader, and its disk is full. The leader normally sends no log entries
+     * to such a peer.
      */
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
     /**
-     * The peer has not yet applied the entries that were committed when it started, or it has
-     * fallen far behind its leader since then. See {@link RaftStatus#catchUpTarget}.
+     * The peer has not yet applied its log up to {@link RaftStatus#catchUpTarget}, for example
+     * because it has just started or has fallen far behind its leader.
      */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
     /** More than 10 000 committed entries are waiting to be applied. */
@@ -318,7 +318,7 @@ public record Problem(
 
     /**
      * A projection has missed events, for example because they were deleted and physically removed
-     * before it had processed them, and no operator has accepted the loss. See {@link
+     * before it had processed them, and nobody has accepted the loss. See {@link
      * ProjectionStatus.Gap}.
      */
     PROJECTION_INCOMPLETE(Severity.WARNING),
@@ -373,7 +373,7 @@ public record Problem(
   /**
    * Creates a problem that only other nodes or an operator can solve. The problem fails the
    * readiness check, but not the startup check. Kubernetes restarts a node that keeps failing the
-   * startup check, and a restart would not solve such a problem.
+   * startup check, and a restart would normally not solve such a problem.
    *
    * @param sentence a description of the problem that names the affected object, such as an entity
    *     type. The health checks show this text even to HTTP clients that do not send the secret

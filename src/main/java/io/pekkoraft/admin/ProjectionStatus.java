@@ -18,8 +18,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * <p>A projection <em>skips</em> an event if it is told to continue without processing the event,
  * for example after its handler has failed. The event store keeps a list of the skipped events. A
  * projection <em>misses</em> an event if it does not process the event and that list has no record
- * of it (see {@link Gap}). An operator <em>retires</em> an instance that is no longer needed with
- * the command {@code pekko-raft ctl retire}.
+ * of it (see {@link Gap}). An instance that is no longer needed can be <em>retired</em>, for
+ * example with the command {@code pekko-raft ctl retire}.
  *
  * @param state the instance state that needs the most attention, that is, the state declared last
  *     in {@link State} among the states of all instances

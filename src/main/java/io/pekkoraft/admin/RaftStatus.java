@@ -122,8 +122,7 @@ public interface RaftStatus {
   /**
    * True if the peer belongs to the event store and its disk has less free space than {@code
    * pekko-raft.event-store.min-free-space}. Such a peer receives no log entries as long as a quorum
-   * of the group has enough free space. Without such a quorum, the group accepts only writes that
-   * delete data, and the peer receives entries again.
+   * of the group has enough free space.
    */
   boolean diskFull();
 

@@ -11,7 +11,7 @@
  *   <li>{@code recovery} implements backups, the archive (the continuous backup) and the standby
  *       cluster (a copy that is kept up to date from the archive).
  *   <li>{@code ops} implements the status, metrics, the erasure of deleted data from the disks, and
- *       repairs of damaged data.
+ *       repairs of stored data.
  *   <li>{@code node} assembles a node from all of these layers, and serves its admin routes.
  * </ol>
  */

@@ -397,11 +397,11 @@ public final class RaftGroup {
 
   /**
    * Returns the application's handle to a machine group, which is a group that {@code ClusterRaft}
-   * runs for a state machine of the application. The library places the peers of such a group on
-   * cluster nodes. {@code InternalGroups} calls this private method through a method handle, on
-   * behalf of the library's other packages.
+   * runs for a state machine of the application. The library chooses the members of such a group.
+   * {@code InternalGroups} calls this private method through a method handle, on behalf of the
+   * library's other packages.
    *
-   * @param whyClosed returns the reason why requests to the group must be rejected now, or empty if
+   * @param whyClosed returns the reason why the group must not receive requests now, or empty if
    *     they are allowed. It is called for each request
    */
   private static RaftGroup placed(

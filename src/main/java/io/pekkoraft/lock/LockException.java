@@ -22,7 +22,7 @@ public final class LockException extends RuntimeException {
     NOT_RENEWED,
     /**
      * The Raft group that stores the locks no longer has a record of this holder or waiter. The
-     * group was restored from a backup or created again, or a clock has drifted by more than {@code
+     * group was restored or created again, or a clock has drifted by more than {@code
      * pekko-raft.reads.max-clock-drift}.
      */
     REVOKED,

@@ -44,9 +44,9 @@ final class LockProtocol {
   record Expire(String lock, String claim) implements Command<Done>, CborSerializable {}
 
   /**
-   * Ends the waiting period that follows a restore from a backup. No lock is granted during that
-   * period, because a holder that the backup does not know may still be working. Only a timer sends
-   * this command.
+   * Ends the waiting period that follows a restore. No lock is granted during that period, because
+   * a holder that the restored state does not know may still be working. Only a timer sends this
+   * command.
    *
    * @param restoredAt the log index at which the Raft group was restored. The command has no effect
    *     if there has been a later restore
@@ -75,8 +75,8 @@ final class LockProtocol {
     /** The claim was not added, because the lock already has the maximum number of waiters. */
     QUEUE_FULL,
     /**
-     * The claim no longer exists, because it has expired, was released, or was removed by a restore
-     * from a backup.
+     * The claim no longer exists, because it has expired, was released, or was removed by a
+     * restore.
      */
     ENDED
   }

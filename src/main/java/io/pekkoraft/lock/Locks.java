@@ -290,7 +290,7 @@ public final class Locks {
 
   /**
    * Acquires a lock if it is free, without joining its queue. A lock is not free while it has a
-   * holder or a waiter, or for a while after the Raft group was restored from a backup.
+   * holder or a waiter, or for a while after the Raft group was restored.
    *
    * @return a future with the lock, or with an empty value if the lock is not free. It fails with a
    *     {@link RaftException} if the Raft group does not answer within {@code

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  *
  * <p>This class is one of the {@link Oracles}, which observe a simulated run and fail it when a
  * rule is violated. For example, the run fails if one peer applies a command at index 7 and another
- * peer moves from index 6 directly to index 8.
+ * peer applies the command at index 8 directly after the one at index 6.
  */
 final class AppliedOracle {
   private final Oracles.Violations violations;

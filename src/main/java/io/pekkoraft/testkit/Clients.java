@@ -123,8 +123,8 @@ final class Clients {
         onSuccess.accept(request);
       }
     } catch (AssertionError e) {
-      // Report the error to the simulation. This callback runs inside the peer's actor, so throwing
-      // the error here would stop the peer without failing the run.
+      // Report the error to the simulation instead of throwing it, because the peer's code calls
+      // this callback.
       shared.world().fail(e);
     }
   }

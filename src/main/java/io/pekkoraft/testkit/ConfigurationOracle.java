@@ -174,7 +174,7 @@ final class ConfigurationOracle {
 
   /**
    * Returns true if the peers that are still allowed to vote form a quorum of the configuration. A
-   * peer that has lost the end of its log does not vote until a leader has sent it the missing
+   * peer that has lost the end of its log must not vote until a leader has sent it the missing
    * entries, whereas a peer that has lost only its snapshot still votes.
    */
   private boolean canElect(Configuration configuration) {

@@ -394,8 +394,8 @@ public final class Disk {
    * was created before the last call of {@link #detectLoss}, with which a test makes the journal
    * notice that it has lost writes.
    *
-   * <p>The peer writes its last {@code Completeness} event again after each log compaction. After a
-   * loss, it may therefore repeat an outdated event that says that the journal is complete. The
+   * <p>A log compaction can write the peer's last {@code Completeness} event again. After a loss,
+   * the peer may therefore repeat an outdated event that says that the journal is complete. The
    * {@link Oracles}, which check the run, must not see that copy, because they would conclude that
    * the peer has received the lost entries from a leader again.
    */

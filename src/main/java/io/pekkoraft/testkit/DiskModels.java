@@ -78,9 +78,8 @@ final class DiskModels {
 
   /**
    * Returns true if the peer is a founding member whose journal records that it has joined the
-   * group. A group is bootstrapped only after every founding member has reported an empty disk. A
-   * founding member that has joined therefore prevents the other founding members from
-   * bootstrapping a second group if they lose their disks.
+   * group. Such a peer prevents the other founding members from bootstrapping a second group if
+   * they lose their disks.
    */
   boolean isFounderWithData(PeerId peer) {
     return founders.contains(peer) && of(peer).hasGroup();

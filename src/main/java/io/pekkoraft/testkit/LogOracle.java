@@ -93,9 +93,9 @@ final class LogOracle {
   }
 
   /**
-   * Returns the state machine timers that were skipped. A timer fires through a log entry, and an
-   * operator can ask the group to skip an entry that cannot be applied. A peer that skips the entry
-   * does not apply the timer's command.
+   * Returns the state machine timers whose entry the group has been asked to skip. A timer fires
+   * through a log entry, and the group can be asked to skip an entry that cannot be applied. A peer
+   * that skips the entry does not apply the timer's command.
    */
   Set<TimerEntry> skippedTimers() {
     var skipped =

@@ -152,8 +152,8 @@ final class MembershipChurn {
   }
 
   /**
-   * Requests a random membership change from the most recently elected leader or, one time in ten,
-   * from a random peer.
+   * Requests a random membership change from the latest leader or, one time in ten, from a random
+   * peer.
    */
   private void requestChange() {
     var receiver =

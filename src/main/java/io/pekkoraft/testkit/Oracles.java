@@ -141,9 +141,9 @@ final class Oracles {
   }
 
   /**
-   * Sets how many no-op entries a log may contain in addition to the one no-op of each new leader.
-   * A leader periodically appends a no-op to mark the index at which the peers compare their
-   * states. The limit is a supplier because it grows with virtual time.
+   * Sets how many no-op entries the leaders may have appended to compare the states of the peers. A
+   * leader periodically appends a no-op to mark the index at which the peers compare their states.
+   * The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;

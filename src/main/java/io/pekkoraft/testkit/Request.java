@@ -24,8 +24,9 @@ public final class Request<R> {
    *
    * @param process the process of the client that sends the request or, if the test sends the
    *     request directly to a peer, the process of that peer. If the process is killed before the
-   *     reply arrives, the outcome is unknown. The value is null if that peer is not running, in
-   *     which case {@link #answered} must be called immediately after this constructor
+   *     reply arrives, the outcome is unknown. The value is null if the test cannot pass the
+   *     request to that peer, in which case {@link #answered} must be called immediately after this
+   *     constructor
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;

@@ -58,8 +58,8 @@ public final class SimulatedClient {
   private final ActorSystem<RaftClientRequest> client;
 
   /**
-   * The highest log index that this client's completed commands and session reads reflect. A later
-   * session read must return the state at this index or a newer state.
+   * The log index up to which this client has seen all writes. A later session read must return the
+   * state at this index or a newer state.
    */
   private long seenIndex;
 

@@ -5,9 +5,9 @@ package io.pekkoraft.testkit;
  * the state read from a snapshot differs from the state that was written.
  *
  * <p>{@link Simulation} repeats a failed run with the same seed. If the two runs differ, it
- * normally reports only that the test is not deterministic. A {@code StateDivergence} is reported
- * even then, because its usual cause, a state machine that is not deterministic, also makes the
- * runs differ.
+ * normally reports that the test is not deterministic. A {@code StateDivergence} is reported even
+ * then, because its usual cause, a state machine that is not deterministic, also makes the runs
+ * differ.
  */
 final class StateDivergence extends AssertionError {
   StateDivergence(String message) {

@@ -184,7 +184,7 @@ final class StateOracle {
   }
 
   /**
-   * Records a state that a peer has frozen in order to write it to a snapshot, so that {@link
+   * Records a state that a peer has frozen and may write to a snapshot, so that {@link
    * #snapshotRead} can later compare the restored state with it.
    *
    * @param last the log index of the last command that led to the state

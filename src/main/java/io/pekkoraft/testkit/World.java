@@ -346,9 +346,8 @@ final class World {
    * Fails the run if the task's mailbox has too many messages. The limit is {@link
    * #MAX_MAILBOX_SIZE} plus the number of persisted events that the node's Pekko Persistence
    * journal has replayed, because replayed events all enter one mailbox at the same time. Most
-   * tasks take no virtual time, so an actor does not fall behind merely because it is slow. A
-   * mailbox above the limit therefore indicates unlimited growth. Only one in {@code
-   * STEPS_PER_MAILBOX_CHECK} tasks is checked.
+   * tasks take no virtual time, so a mailbox above the limit indicates unlimited growth. Only one
+   * in {@code STEPS_PER_MAILBOX_CHECK} tasks is checked.
    */
   private void requireBoundedMailbox(Task task) {
     if (trace.steps() % STEPS_PER_MAILBOX_CHECK == 0

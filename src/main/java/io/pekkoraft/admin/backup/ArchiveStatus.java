@@ -63,7 +63,7 @@ public interface ArchiveStatus {
    * A warning reports one of these conditions:
    *
    * <ul>
-   *   <li>An object in the archive was corrupt, or some points in time can no longer be restored.
+   *   <li>An object in the archive was damaged, or some points in time can no longer be restored.
    *       This is normally reported for up to a day.
    *   <li>The newest times cannot be restored, because a clock has jumped or the nodes' clocks
    *       disagree.

@@ -25,8 +25,8 @@ public interface RestoreResult {
   int groups();
 
   /**
-   * The value to configure for {@code pekko-raft.placement.replicas}, or 0 if the backup contains
-   * only plain groups (Raft groups whose members the application spawns itself).
+   * The value to configure for {@code pekko-raft.placement.replicas}, or 0 if the backed-up node
+   * ran only plain groups (Raft groups whose members the application spawns itself).
    */
   int replicas();
 

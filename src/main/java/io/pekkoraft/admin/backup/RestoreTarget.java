@@ -70,8 +70,8 @@ public final class RestoreTarget {
   /**
    * Sets whether the event store will run on Pekko Cluster (true), or with one replica in a single
    * actor system (false). A target with several directories is a cluster by default, and the
-   * restore rejects the value false for such a target. The value is ignored if the backup contains
-   * only Raft groups that the application spawns itself.
+   * restore rejects the value false for such a target. The value is ignored if the backed-up node
+   * ran only Raft groups that the application spawns itself.
    */
   public RestoreTarget withCluster(boolean isCluster) {
     return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);

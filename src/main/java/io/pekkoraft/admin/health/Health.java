@@ -104,8 +104,7 @@ public class Health implements Extension {
   /**
    * Runs the liveness check, which determines whether the node should keep running. The check
    * passes if each peer on this node responds within the timeout, even if the peer reports
-   * problems. A peer that has stopped with an error does not fail this check, but fails the startup
-   * and readiness checks.
+   * problems. A peer that has stopped with an error does not fail this check.
    */
   public CompletionStage<HealthReport> alive() {
     return peers().thenApply(peers -> report(Check.ALIVE, peers, List.of()));

@@ -41,8 +41,8 @@ public final class HealthReport {
 
   /**
    * Returns the problems that made the check fail. One fault, such as a full disk, can cause the
-   * same problem in several Raft groups on this node. Such a problem is listed once, and names all
-   * affected groups.
+   * same problem in several Raft groups on this node. If the affected peers have the same id, such
+   * a problem is listed once, and names their groups.
    */
   public List<Problem> problems() {
     return problems;

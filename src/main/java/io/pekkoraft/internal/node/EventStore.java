@@ -209,8 +209,8 @@ public final class EventStore {
   }
 
   /**
-   * Returns the client that sends requests to the event store. The client routes each request to
-   * the node that leads the responsible event group.
+   * Returns the client that sends requests to the event store, regardless of which node leads the
+   * responsible event group.
    */
   public EventClient client() {
     return client;

@@ -37,8 +37,9 @@ import org.apache.pekko.actor.typed.Extension;
 public final class Node implements Extension {
   /**
    * The path of a setting that marks a node as started by the {@code migrate} command, which copies
-   * the data of another Pekko Persistence plugin into the event store. Only such a node may use a
-   * data directory (the directory that holds a node's data) in which that copy is unfinished.
+   * data between another Pekko Persistence plugin and the event store. Only such a node may use a
+   * data directory (the directory that holds a node's data) in which a copy into the event store is
+   * unfinished.
    */
   public static final String MIGRATING = "pekko-raft-migration";
 
@@ -150,8 +151,8 @@ public final class Node implements Extension {
   }
 
   /**
-   * Returns a stage that completes when this node has finished starting and can use its Raft
-   * groups. See {@link ClusterNode#ready} for the exact conditions.
+   * Returns a stage that completes when this node has finished starting. See {@link
+   * ClusterNode#ready} for the exact conditions.
    */
   public CompletionStage<Done> ready() {
     return cluster.ready();

@@ -30,9 +30,8 @@ public final class NodeEnvironment extends Setup {
    * @param clusterPlacement creates the placement, which assigns replicas to nodes, and connects it
    *     to Pekko Cluster and to the disk
    * @param replica creates the state machine of an event group (a Raft group of the event store)
-   * @param maxReaderBytes an upper limit on the bytes of events that the node's persistence queries
-   *     read ahead. The node's {@code MemoryBudget} also limits these bytes, and the lower limit
-   *     applies
+   * @param maxReaderBytes an upper limit on the bytes that the node's persistence queries read
+   *     ahead. The node's {@code MemoryBudget} also limits these bytes, and the lower limit applies
    * @param isReal false in a simulation. The node then skips the checks and services that need a
    *     real Pekko Cluster, RocksDB or a real file system
    */

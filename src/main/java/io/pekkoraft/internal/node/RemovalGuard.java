@@ -19,8 +19,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Prevents an operator's cleanup, which deletes all entities whose persistence ids start with a
- * prefix, from accidentally deleting entities that the application still uses.
+ * Prevents an operator's cleanup, which deletes entities whose persistence ids start with a prefix,
+ * from accidentally deleting entities that the application still uses.
  *
  * <p>The guard makes two checks on each entity that is to be deleted: no node may run a Cluster
  * Sharding region for the entity's type, and the entity must not have been written in the last
@@ -79,10 +79,9 @@ public final class RemovalGuard {
 
   /**
    * Returns true if the entity with the given persistence id may belong to the sharded entity type
-   * {@code type}. The namespace prefix of the id, which identifies the tenant, is ignored, because
-   * Cluster Sharding has no namespaces, so a region may serve entities of any namespace. An id
-   * without an entity type, such as {@code customer-17}, matches every type name that it starts
-   * with, ignoring case.
+   * {@code type}. The namespace prefix of the id is ignored, because Cluster Sharding has no
+   * namespaces, so a region may serve entities of any namespace. An id without an entity type, such
+   * as {@code customer-17}, matches every type name that it starts with, ignoring case.
    */
   private static boolean mayHaveType(String qualifiedId, String type) {
     var id = Namespace.local(qualifiedId);

@@ -14,13 +14,13 @@
  * store: {@link io.pekkoraft.internal.store.schema.ProjectionDecider} for the writers, and {@link
  * io.pekkoraft.internal.store.client.ProjectionProtocol} for the clients. The store itself is
  * responsible for the persistence ids that are reserved for projections ({@code ProjectionIds}),
- * for retaining deleted events until projections have processed them ({@code DeletionHolds}, {@code
- * Sweeper}), and for telling a projection which events it still has to read ({@code FeedRequests}).
+ * for retaining deleted events for projections ({@code DeletionHolds}, {@code Sweeper}), and for
+ * telling a projection which events it still has to read ({@code FeedRequests}).
  *
  * <p>Some code that concerns projections is in higher layers, with the feature that it belongs to:
  * the HTTP route ({@code ProjectionsRoute}), the gauges ({@code ClusterGauges}), the lines of an
- * export file ({@code ExportLines}), and {@code ProjectionWait}. When an operator requests the
- * removal of already deleted data from the files on disk, {@code ProjectionWait} delays the removal
- * until the views have deleted their rows for that data.
+ * export file ({@code ExportLines}), and {@code ProjectionWait}. That class is the step in which a
+ * requested erasure (the removal of already deleted data from the files on disk) waits for
+ * projections.
  */
 package io.pekkoraft.internal.projection;

@@ -13,7 +13,7 @@ import java.util.List;
  * @param hasMore true if the requested range contains further events after this page. It is false
  *     if the request asked for 0 events
  * @param highestSequenceNr the highest sequence number that the persistence id has used. Deleting
- *     events does not lower it, but an operator can reset it for a deleted entity
+ *     events does not lower it, but it can be reset for a deleted entity
  * @param deletedTo the sequence number up to which the events are deleted. It also reveals a
  *     deletion during a replay. For example, if the first page ends with event 100 and the second
  *     page has a {@code deletedTo} of 101 or more, events were deleted before they were read, and

@@ -16,9 +16,9 @@ import org.apache.pekko.Done;
 
 /**
  * A request to the event store. The store divides Pekko's 1024 slices among one or more Raft
- * groups, the <em>event groups</em>. A client sends each request to the <em>writer</em> of the
- * group that owns the request's {@link #slice}. The writer is the actor on the group's leader node
- * that validates requests and proposes their changes to Raft in batches.
+ * groups, the <em>event groups</em>. A client normally sends a request to the <em>writer</em> of
+ * the group that owns the request's {@link #slice}. The writer is the actor on the group's leader
+ * node that validates requests and proposes their changes to Raft in batches.
  *
  * <p>Each kind of request is a record, and belongs to one of four families: {@link EntityRequest},
  * {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}. {@link RequestHandler}
@@ -557,8 +557,8 @@ public sealed interface EventRequest<R> {
    *     {@code firstKeptEvent} instead
    * @param keptSnapshot the sequence number of a snapshot that must still exist, if recovery
    *     depends on a snapshot
-   * @param firstKeptEvent the sequence number of the first event that recovery needs. This event
-   *     must not have been deleted
+   * @param firstKeptEvent the sequence number of the first event to keep. This event must not have
+   *     been deleted
    */
   record Prune(
       String persistenceId,
@@ -626,9 +626,8 @@ public sealed interface EventRequest<R> {
    *
    * @param expectedSha256 the hash that the existing payload must have; see {@link Payload#sha256}
    * @param dropsSnapshots true to first delete the snapshots that include the event
-   * @param firstEvent the sequence number of the event at which the replay must start once those
-   *     snapshots are gone. If snapshots must be deleted but event {@code firstEvent} has been
-   *     deleted, the request fails
+   * @param firstEvent the sequence number of an event. If snapshots must be deleted but this event
+   *     has been deleted, the request fails
    * @param keptSnapshot the sequence number of the earlier snapshot from which the entity will
    *     recover, if any. If snapshots must be deleted but this snapshot no longer exists, the
    *     request fails
@@ -840,14 +839,15 @@ public sealed interface EventRequest<R> {
    * that starts at that time. The offsets may form several ranges, because clocks can be set back.
    * All times are in microseconds since 1970.
    *
-   * <p>The true time of a write is unknown if the clocks were wrong when it was made. The group
-   * treats such a write as if it had been made at the latest possible time, which is the next time
-   * at which the whole cluster started or its clocks jumped. See {@code TimeSearch} for details.
+   * <p>The true time of a write is unknown if the clocks were wrong when it was made. If the group
+   * detects such a write, it treats the write as if it had been made at the latest possible time,
+   * which is the next time at which the whole cluster started or its clocks jumped. See {@code
+   * TimeSearch} for details.
    *
    * @param slice any slice of the group
    * @param presentMicros the current time on the sender's node. Shortly after a jump of the clocks,
    *     this is the later of the time with the jump and the time without it. If the time of a write
-   *     is well beyond this value, the group concludes that the clocks were wrong when the write
+   *     is well beyond this value, the group may conclude that the clocks were wrong when the write
    *     was made
    * @param baselineStart the most recent time at which the whole cluster started or its clocks
    *     jumped ({@link ClusterClock.Moment#baselineStart}). The group stores such times only along
@@ -874,8 +874,8 @@ public sealed interface EventRequest<R> {
    * @param numbers the range of sequence numbers to read. It applies only to {@link
    *     Feed.Kind#EVENTS_BY_ID}, for which it determines the start of the page instead of {@code
    *     after}
-   * @param seen the offset from which the query has resumed, or 0. Unlike {@code after}, it selects
-   *     no entries and is only validated. The request fails with a {@link SequenceConflict} if this
+   * @param seen an offset that the sender has seen, or 0. Unlike {@code after}, it selects no
+   *     entries and is only validated. The request fails with a {@link SequenceConflict} if this
    *     offset is beyond the group's last offset or is known not to be part of the group's history,
    *     for example because a restore from a backup has discarded its write. An offset that was
    *     imported from another kind of journal is not checked

@@ -31,9 +31,8 @@ public final class ImportRequests {
    * @param lastOffset the last offset of the source store. Queries may resume from offsets up to
    *     this value. All later writes are assigned higher offsets, even if this store's clock is
    *     behind
-   * @param deletionMarks the {@link DeletionMark}s of this slice in the source store, from which a
-   *     projection learns that events were deleted before it read them. They are added to the
-   *     existing marks
+   * @param deletionMarks the {@link DeletionMark}s of this slice, from which a projection learns
+   *     that events were deleted before it read them. They are added to the existing marks
    * @param refusedOffsets single offsets of this slice from which the source store has already
    *     refused to resume a query. They may lie outside the {@code gaps}. This store refuses them
    *     as well
@@ -72,8 +71,8 @@ public final class ImportRequests {
    * yet. The highest sequence number of the id becomes {@code deletedTo}.
    *
    * @param deletedTo the sequence number up to which the events are deleted
-   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
-   *     no such deletion. Like an event, such a deletion uses up one sequence number
+   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Like an
+   *     event, such a deletion uses up one sequence number
    * @param firstOffset the offset at which queries for persistence ids list this id, or 0 to use
    *     the offset of the id's next event
    * @param exists false if the entity has been deleted as a whole, so that only its tombstone is

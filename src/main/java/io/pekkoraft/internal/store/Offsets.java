@@ -88,8 +88,7 @@ public final class Offsets {
    * old store's export that ends at {@code exportedTo}. The old store may have kept running after
    * the export, and a projection may have stored one of its later offsets. The new store therefore
    * skips the offsets of the following 30 days, so that it can recognize and reject such an offset.
-   * If {@code exportedTo} is below {@link #IMPORT_LIMIT}, it contains no time, and is returned
-   * unchanged.
+   * If {@code exportedTo} is below {@link #IMPORT_LIMIT}, it is returned unchanged.
    */
   public static long reservedAfter(long exportedTo) {
     return isImported(exportedTo)

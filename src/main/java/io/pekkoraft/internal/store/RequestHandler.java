@@ -65,10 +65,7 @@ public interface RequestHandler<T> {
 
   T writerRead(WriterRead<?> request);
 
-  /**
-   * A visitor with one method for each kind of {@link EntityRequest}, which reads or changes one
-   * entity.
-   */
+  /** A visitor with one method for each kind of {@link EntityRequest}. */
   interface OfEntity<T> {
     T append(Append request);
 

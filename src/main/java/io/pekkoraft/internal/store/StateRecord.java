@@ -25,8 +25,8 @@ public record StateRecord(
   public static final long ADMIN_WRITE_ID = 0;
 
   /**
-   * The write id of every state that a migration copies from another persistence plugin. With this
-   * write id, the first stored revision of a state may be any number instead of 1.
+   * The write id of every state that a migration copies. With this write id, the first stored
+   * revision of a state may be any number instead of 1.
    */
   public static final long MIGRATION_WRITE_ID = 1;
 }

@@ -22,7 +22,7 @@ public final class WaitRequests {
   /**
    * An offset of one instance of a projection, within one build of that projection. A build
    * consists of the offsets and the view's rows that the projection has stored since it was created
-   * or since a rebuild (processing all events again from the beginning) started.
+   * or since a rebuild (processing its input again from the beginning) started.
    */
   public record InstanceOffset(
       @JsonProperty("generation") long buildNumber, String instance, long offset) {}
@@ -36,17 +36,14 @@ public final class WaitRequests {
    *     wait
    * @param awaited the offset that a projection instance must commit before the answer can change.
    *     It is empty if the reader is not waiting for the offset of a particular instance, for
-   *     example because the instance has not started. The writer then evaluates the request again
-   *     whenever the projection makes a write that may change more than its offsets, for example
-   *     when an instance starts
+   *     example because the instance has not started
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 
   /**
    * A long poll with which a projection instance of the named view learns that a reader is waiting.
-   * The instance should then process new events at once, instead of collecting more events first.
-   * The result is true as soon as a reader waits for the view, or false if no reader has arrived
-   * after some time.
+   * The instance should then read its input without pausing. The result is true as soon as a reader
+   * waits for the view, or false if no reader has arrived after some time.
    */
   public record WatchWaits(String name) implements WriterRead<Boolean> {
     @Override

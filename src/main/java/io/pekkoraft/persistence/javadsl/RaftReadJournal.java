@@ -112,8 +112,8 @@ public interface RaftReadJournal
   /**
    * Returns an offset with which a query starts at the present moment, independently of the nodes'
    * clocks. A query from this offset excludes the writes that were acknowledged before this call,
-   * and includes all writes that start after the result is available. The result fails under the
-   * same conditions as a current query, such as {@link #currentAllEvents}.
+   * and includes all writes that start after the result is available. The result can fail like a
+   * current query, such as {@link #currentAllEvents}.
    */
   CompletionStage<Sequence> currentOffset();
 }

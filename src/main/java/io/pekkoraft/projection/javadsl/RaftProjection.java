@@ -42,10 +42,10 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
  *         rows.update(envelope.persistenceId(), 0L, cents -> cents + envelope.event().cents()));
  * }</pre>
  *
- * <p>A projection is identified by the name in its {@code ProjectionId}. Each key that is used with
- * that name identifies one <em>instance</em> of the projection, which has its own offset. The name
- * and the key may each have up to 255 characters. The name must be valid as part of an actor name,
- * which is the case for ASCII letters, digits, '.', '-' and '_'.
+ * A projection is identified by the name in its {@code ProjectionId}. Each key that is used with
+ * that name identifies one <em>instance</em> of the projection. The name and the key may each have
+ * up to 255 characters. The name must be valid as part of an actor name, which is the case for
+ * ASCII letters, digits, '.', '-' and '_'.
  *
  * <p>The application must add the dependency {@code pekko-projection-core}. Any source can be used
  * if Pekko can serialize its offsets, or if its offset is a {@code MergeableOffset} of such

@@ -45,7 +45,7 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>The stored table has other key types than the reader's declaration of the table.
  *   <li>An instance of the projection was not allowed to start, because events of its source had
  *       been deleted.
- *   <li>An operator drops (deletes) the projection and its view while a query is being read.
+ *   <li>The view is dropped (deleted) while a query is being read.
  * </ul>
  *
  * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
@@ -59,7 +59,7 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>If the handler's changes for one envelope are too large for one Raft command, all methods
  *       except {@link #stream} see either all or none of these changes. A stream may see only some
  *       of them. Reads wait while such changes are applied.
- *   <li>If a rebuild of the view (in which the projection processes all events again) completes and
+ *   <li>If a rebuild of the view (in which the projection processes its source again) completes and
  *       replaces the rows, the next part or page contains the new rows.
  * </ul>
  *
@@ -78,11 +78,11 @@ public final class ViewReader<R> {
   }
 
   /**
-   * Creates a reader for a view whose events come from a journal with a different namespace (a
-   * separate set of persistence ids and tags) than the default journal. {@link #awaitEvent} and
-   * {@link #awaitCurrent} then wait for the events of that namespace.
+   * Creates a reader for a view whose source is in a different namespace (a separate set of
+   * persistence ids and tags) than the default journal. {@link #awaitEvent} and {@link
+   * #awaitCurrent} then wait for the events of that namespace.
    *
-   * @param pluginId the plugin id of the journal
+   * @param pluginId the id of a plugin that uses that namespace
    * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin of
    *     this library
    */
@@ -103,7 +103,7 @@ public final class ViewReader<R> {
    * started to read that event's entity type or any of its tags. An event that the projection's
    * source or handler ignores counts as included. Canceling the result stops the wait.
    *
-   * <p>The result fails with one of these exceptions:
+   * <p>The result can fail with these exceptions:
    *
    * <ul>
    *   <li>A {@link java.util.concurrent.TimeoutException} if the timeout expires. The message

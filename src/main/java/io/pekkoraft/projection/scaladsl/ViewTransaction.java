@@ -71,8 +71,8 @@ public final class ViewTransaction<R> {
   /**
    * Replaces the row with the given key by the result of applying {@code change} to it. The effect
    * is the same as that of {@code get} followed by {@code put}, but this method is faster for a
-   * handler that changes many rows, because the rows for all its {@code update} calls are loaded
-   * from the event store together.
+   * handler that changes many rows, because the rows for its {@code update} calls are normally
+   * loaded from the event store together.
    *
    * @param initial the value that is passed to {@code change} if the row does not exist. {@code
    *     change} must not modify this value

@@ -265,9 +265,9 @@ public final class Backups {
    * event store as it was at the given time. This method blocks.
    *
    * <p>The application's own state machines may be restored to a state that is older than the given
-   * time. Plain groups (groups whose peers the application spawns itself) are restored from the
-   * last base backup (full backup) before that time. Machine groups (groups that {@code
-   * ClusterRaft} runs) are restored from their last snapshot before that time; see {@link
+   * time. Plain groups (groups whose peers the application spawns itself) are restored from a base
+   * backup (full backup) before that time. Machine groups (groups that {@code ClusterRaft} runs)
+   * are restored from their last snapshot before that time; see {@link
    * RestoreResult#machineGroups}.
    *
    * @param archive the location of the archive, in the format of {@code
@@ -278,11 +278,11 @@ public final class Backups {
    *     event, that event is included. An atomic write is included as a whole
    * @param progress a callback that is invoked by one thread at a time, which may not be the
    *     calling thread. If the callback throws an exception, the restore is interrupted
-   * @throws BackupException if the archive does not cover the time, or if the time is uncertain
-   *     because the clocks of the nodes disagreed or had just jumped. The message then names the
-   *     nearest restorable instants. The exception is also thrown for a failure that may be
-   *     temporary, such as an I/O error. Its {@link BackupException#reason} is then {@code FAILED},
-   *     and calling the method again with the same arguments resumes the restore
+   * @throws BackupException if the archive does not cover the time, or if the time is uncertain,
+   *     for example because a clock was wrong. The message then names the nearest restorable
+   *     instants. The exception is also thrown for a failure that may be temporary, such as an I/O
+   *     error. Its {@link BackupException#reason} is then {@code FAILED}, and calling the method
+   *     again with the same arguments resumes the restore
    */
   public static RestoreResult restoreArchive(
       String archive,

@@ -158,8 +158,7 @@ public final class ProjectionAdmin {
    * <ul>
    *   <li>The source of the old or the new rows is external.
    *   <li>The source changes from tags to slices.
-   *   <li>The rebuild has missed events, for example because they were deleted from the store
-   *       before the rebuild reached them.
+   *   <li>The rebuild has missed events whose loss nobody has accepted.
    * </ul>
    *
    * For a projection without a view, the offsets are discarded immediately, and the handler repeats
@@ -246,10 +245,10 @@ public final class ProjectionAdmin {
 
   /**
    * Checks that the rebuild may be finished, and returns the number of the build (the set of
-   * offsets and rows) that it is filling. Unless {@code force} is true, the rebuild must read all
-   * tags and entity types of the served build, which readers currently use. A rebuild in which no
-   * instance has started yet passes this check, because the event store knows what a rebuild reads
-   * only once its instances have started.
+   * offsets and rows) that it is filling. Unless {@code force} is true, the check fails if the
+   * rebuild reads only some of the tags and entity types of the served build, which readers
+   * currently use. A rebuild in which no instance has started yet passes this check, because the
+   * event store knows what a rebuild reads only once its instances have started.
    */
   private static long buildToFinish(ProjectionState served, boolean force) {
     var rebuild = served.rebuilding().orElseThrow(() -> noRebuild(served.name()));
@@ -344,9 +343,9 @@ public final class ProjectionAdmin {
                 return gaps.accept();
               }
               // No deleted events that the rebuild needs were found, but the check covers only the
-              // tags and entity types that the store knows so far. The store does not know what an
+              // tags and entity types that the store knows so far. The store may not know what an
               // instance reads until the instance has started, and a later start may add an entity
-              // type. For a forced rebuild, record the operator's consent, so that an instance with
+              // type. For a forced rebuild, record the caller's consent, so that an instance with
               // such a new tag or type may start without the events that have been deleted so far.
               return force ? gaps.consent() : completedStage(Done.done());
             });
@@ -407,8 +406,8 @@ public final class ProjectionAdmin {
    *   <li>The instance is running, or its state is unknown.
    *   <li>A running instance reads other slices of the same entity type, so that type is still in
    *       use. Instead, start an instance that takes over this instance's slices.
-   *   <li>The projection reads no tag or entity type other than those of this instance. To remove
-   *       the whole projection, use {@link #drop} instead.
+   *   <li>The projection has no source other than those of this instance. To remove the whole
+   *       projection, use {@link #drop} instead.
    *   <li>A rebuild is in progress.
    *   <li>The instance has unprocessed events, and {@code force} is false.
    * </ul>

@@ -104,7 +104,7 @@ public final class StoredEntities {
    * of a view, ignores the events that this method has deleted, and does not count them as missing.
    * The exception is a new projection with an initial offset. It continues the work of an earlier
    * projection, which may have processed some of the entity's events, so it needs the remaining
-   * events too. If the store no longer retains them, the projection fails to start, unless its
+   * events too. If the store no longer retains them, the projection may fail to start, unless its
    * source is wrapped with {@code RaftProjection.acceptingGap}.
    *
    * @return a stage that completes with true if the entity existed. It fails with {@link

@@ -101,8 +101,7 @@ final class ClusterCommands {
    * Prints the cluster's summary and the problems of its peers for {@code ctl explain}, and returns
    * the exit code. The command fails if a group makes no progress, data is damaged, the replicas of
    * a group hold different data, or the nodes have formed separate clusters. It also fails if the
-   * cluster does not write its archive (the continuous backup) because the archive's location
-   * belongs to another cluster or was emptied.
+   * cluster refuses to write its archive (the continuous backup).
    */
   static int explain(CtlCommand ctl, ClusterStatus cluster) {
     record Report(String summary, List<Problem> problems, boolean progressing) {}

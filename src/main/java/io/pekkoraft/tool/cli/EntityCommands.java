@@ -59,9 +59,9 @@ final class EntityCommands {
   }
 
   /**
-   * Formats a payload for display. A JSON payload is shown as the simple class name followed by the
-   * JSON, and a text payload as its text. For any other payload, the result contains the manifest,
-   * the size, and the reason why the payload cannot be shown.
+   * Formats a payload for display. A payload that has a JSON form is shown as the simple class name
+   * followed by the JSON, and one that has a text form as that text. For any other payload, the
+   * result contains the manifest, the size, and the reason why the payload cannot be shown.
    */
   static String text(ShownPayload payload) {
     var size = ClusterCommands.bytes(payload.size());

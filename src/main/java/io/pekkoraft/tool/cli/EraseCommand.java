@@ -30,12 +30,11 @@ import picocli.CommandLine.Parameters;
  * If an entity is given, the command deletes that entity first.
  *
  * <p>A <em>view</em> is a set of tables in the event store that a projection fills. The erasure
- * does not delete rows of views. It relies on the projection to delete an entity's rows when the
- * projection processes the entity's last event. The rows may therefore remain if the projection has
- * <em>skipped</em> an event (it was told not to process the event) or <em>missed</em> one (the
- * event was removed before the projection read it). Without {@code --force}, the erasure waits as
- * long as it finds a view that may still contain rows of deleted entities, and tells the operator
- * to rebuild the view or to delete the rows.
+ * does not delete rows of views. It relies on the projection to delete an entity's rows. The rows
+ * may therefore remain if the projection has <em>skipped</em> an event (it was told not to process
+ * the event) or <em>missed</em> one (the event was removed before the projection read it). Without
+ * {@code --force}, the erasure waits as long as it finds a view that may still contain rows of
+ * deleted entities, and tells the operator to rebuild the view or to delete the rows.
  */
 @Command(
     name = "erase",
@@ -104,9 +103,8 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var planned = preview(cleanup).with(Status.PLANNED);
     if (planned.isEmpty()) {
       // There is nothing to delete, so the entity is either already deleted or unknown. A second
-      // preview tells the two apart. The store keeps the highest sequence number of a deleted
-      // entity, and the option RESET_NUMBERS removes that number. A preview with this option
-      // therefore lists a change only for a deleted entity.
+      // preview tells the two apart. The option RESET_NUMBERS removes what an earlier deletion has
+      // left. A preview with this option therefore lists a change only for a deleted entity.
       if (preview(cleanup.with(RepairOption.RESET_NUMBERS)).changes().isEmpty()) {
         throw new CommandException(
             ExitCode.FAILED, entity + " is not stored. Check the id and the namespace.");

@@ -24,8 +24,7 @@ import java.util.Optional;
  * <p>The event store is the replicated storage for the application's Pekko Persistence data. A
  * replica is one Raft peer's RocksDB database with a copy of that data. The peer applies numbered
  * batches of writes from its Raft log to the database. The comparison detects, for example, a
- * database that ends at batch 90 although the peer's snapshot (a checkpoint of the database)
- * includes batch 100.
+ * database that ends at batch 90 although the peer's snapshot includes batch 100.
  */
 final class EventStoreVerifier {
   private static final long MEMORY_BYTES = 16 << 20;

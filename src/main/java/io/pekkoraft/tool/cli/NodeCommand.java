@@ -11,8 +11,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code node} command, which starts one node of a demo cluster that runs in several processes.
- * The command returns when the node accepts requests, and the node keeps running until the process
- * is stopped.
+ * The command returns when the node accepts requests, and the node keeps running.
  */
 @Command(
     name = "node",

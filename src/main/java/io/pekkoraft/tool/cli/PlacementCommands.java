@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The subcommands of {@code ctl} that show and control the placement, which determines the nodes
- * that hold the replicas of each Raft group. For example, {@code ctl drain} moves all replicas off
- * a node so that the node can be removed. The cluster moves the replicas in the background, and a
+ * that hold the replicas of Raft groups. For example, {@code ctl drain} moves all replicas off a
+ * node so that the node can be removed. The cluster moves the replicas in the background, and a
  * command that waits for the moves only polls their status.
  */
 final class PlacementCommands {

@@ -36,9 +36,9 @@ final class StandardOutput extends PrintWriter {
   }
 
   /**
-   * Returns true if the process is attached to a terminal. In JDK 22 and later, a console may exist
-   * even if the output is a pipe, so {@code Console.isTerminal} is checked as well. That method
-   * does not exist in JDK 17, so it is called by reflection.
+   * Returns whether the output is a terminal. In JDK 22 and later, a console may exist even if the
+   * output is a pipe, so {@code Console.isTerminal} is checked as well. That method does not exist
+   * in JDK 17, so it is called by reflection.
    */
   static boolean isTerminal() {
     var console = System.console();

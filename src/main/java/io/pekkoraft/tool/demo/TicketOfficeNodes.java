@@ -112,8 +112,7 @@ final class TicketOfficeNodes {
     nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
     nodeSettings.put("pekko-raft.data-dir", slot.data().toString());
     // The setting probes-port opens a second HTTP port for health checks and metrics. Disable it on
-    // the nodes, because the demo's HTTP server in this process already listens on that port if it
-    // is configured.
+    // the nodes, because the demo's HTTP server in this process uses that port if it is configured.
     nodeSettings.put("pekko-raft.http.probes-port", 0);
     return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))

@@ -107,11 +107,11 @@ final class WatchRoute extends AllDirectives {
 
   /**
    * Selects the changes of the keys that one client watches. While only other keys change, this
-   * class occasionally emits a {@code position} event with the current log index, which advances
-   * the client's last event id. The peers keep only a limited buffer of recent changes, which all
-   * keys share. Without the {@code position} events, a client that watches a rarely changed key
-   * might be unable to resume, because the peers might already have discarded the changes that
-   * follow the client's last event id.
+   * class occasionally emits a {@code position} event with the log index that the watch has
+   * reached, which advances the client's last event id. The peers keep only a limited buffer of
+   * recent changes, which all keys share. Without the {@code position} events, a client that
+   * watches a rarely changed key might be unable to resume, because the peers might already have
+   * discarded the changes that follow the client's last event id.
    */
   private static final class Selection {
     private static final int SKIPPED_BYTES_PER_POSITION = 64 * 1024;

@@ -23,12 +23,13 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * A set of sorted key-value tables in a private RocksDB database. A migration keeps its working
- * data in these tables, so that its heap usage does not grow with the size of the journal.
+ * A set of sorted key-value tables in a private RocksDB database. An import (a migration from
+ * another journal) keeps its working data in these tables, so that its heap usage does not grow
+ * with the size of the journal.
  *
- * <p>An import (a migration from another journal) uses two instances. A durable instance holds the
- * {@link ImportLog}, which records what has been copied. A temporary instance holds the data that
- * is rebuilt each time the import runs, such as the {@link ImportPlan}. This class is thread-safe.
+ * <p>An import uses two instances. A durable instance holds the {@link ImportLog}, which records
+ * what has been copied. A temporary instance holds the data that is rebuilt each time the import
+ * runs, such as the {@link ImportPlan}. This class is thread-safe.
  */
 public final class DiskTables implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;

@@ -34,7 +34,7 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
    *
    * @param last the highest sequence number or revision, or -1 if there are no rows
    * @param count the number of rows, excluding {@link EntityItem.Deletion} and {@link
-   *     EntityItem.Head} rows, which only record which sequence numbers have been deleted
+   *     EntityItem.Head} rows, which record which sequence numbers have been deleted
    * @param hash the sum of the rows' hashes, to which the hashes of later rows can be added
    * @param maxBytes the size of the largest row. The import uses it to decide how many rows to
    *     fetch from the other journal at once

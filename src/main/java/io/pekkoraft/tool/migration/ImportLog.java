@@ -17,12 +17,12 @@ import java.util.UUID;
  * import has no mark in the target. Instead, the log records the offset of the last write in each
  * of the target's Raft groups. The log is valid while the mark or these offsets match.
  *
- * <p>A run finishes in three steps: it records the offsets, removes the mark, and records the
- * offsets again, because the removal is itself a write. If the run is killed before the third step,
- * neither the mark nor the offsets match. The next run still uses the log if the target's current
- * offsets suggest that the removal was the only write since the first step. The offsets cannot
- * prove that no application has written too. That run therefore fails if it would have to change
- * the data of any persistence id.
+ * <p>The final run finishes in three steps: it records the offsets, removes the mark, and records
+ * the offsets again, because the removal is itself a write. If the run is killed between the second
+ * and the third step, neither the mark nor the offsets match. The next run still uses the log if
+ * the target's current offsets suggest that the removal was the only write since the first step.
+ * The offsets cannot prove that no application has written too. That run therefore fails if it
+ * would have to change the data of any persistence id.
  *
  * @param store the durable tables that contain the log
  * @param mark the identifier of this import, which the target contains while the import is

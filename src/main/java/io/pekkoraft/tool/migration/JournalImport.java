@@ -146,8 +146,8 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           target.setMark(log.mark());
           forgetIdsThatWillChange();
-          // Perform all removals before copying. Copied events keep their offsets, and the source
-          // may have reused the offset of a removed event for another id.
+          // Perform all removals before copying, because another id may have been given the offset
+          // of a removed event.
           remove("removing changed ids", plan.outdatedIds(), target::purge);
           remove("removing old snapshots", plan.outdatedSnapshots(), target::deleteSnapshots);
           source.prepare(target);
@@ -241,9 +241,9 @@ public final class JournalImport implements AutoCloseable {
           // Record the offset of the last write in each of the target's Raft groups. Once the mark
           // is gone, a later run accepts the target only if these offsets show that no application
           // has written to it. Removing the mark is itself a write, so record the offsets both
-          // before and after the removal. If the process is killed before the second save, the next
-          // run uses the offsets of the first save to check whether the removal may have been the
-          // only write since then (see ImportLog.isEndInDoubt).
+          // before and after the removal. If the process is killed between the removal and the
+          // second save, the next run uses the offsets of the first save to check whether the
+          // removal may have been the only write since then (see ImportLog.isEndInDoubt).
           log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());

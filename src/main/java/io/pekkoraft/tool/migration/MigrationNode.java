@@ -21,15 +21,14 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that a migration command starts in place of one of the application's nodes. It runs the
- * event store's replicas in that node's data directory ({@code pekko-raft.data-dir}, where the node
- * stores its data), but none of the application's code. The event store is this library's
- * replicated storage for Pekko Persistence, and a migration copies data between it and another
- * journal.
+ * A node that runs in place of one of the application's nodes. It runs the event store's replicas
+ * in that node's data directory ({@code pekko-raft.data-dir}, where the node stores its data), but
+ * none of the application's code. The event store is this library's replicated storage for Pekko
+ * Persistence, and a migration copies data between it and another journal.
  *
  * <p>The copied data must reach the replicas in the application's data directories before any
- * entity recovers from them. The command therefore starts its own actor system, and adopts from the
- * application's configuration only the settings of the event store and of the cluster.
+ * entity recovers from them. A migration command therefore starts its own actor system, and adopts
+ * from the application's configuration only the settings of the event store and of the cluster.
  */
 public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   private static final String PROVIDER = "pekko.actor.provider";

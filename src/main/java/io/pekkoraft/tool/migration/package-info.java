@@ -4,8 +4,8 @@
  * replicated storage for Pekko Persistence. Start reading at {@code JournalImport}.
  *
  * <p>The packages {@code jdbc}, {@code cassandra} and {@code file} each implement {@code
- * MigrationSource}, and this package does not depend on them. Payloads are never deserialized, so
- * the application's classes are not needed. Only the command-line tool uses these packages, and
- * their methods may block.
+ * MigrationSource}, and this package does not depend on them. Payloads stay serialized, so the
+ * application's classes are not needed. Only the command-line tool uses these packages, and their
+ * methods may block.
  */
 package io.pekkoraft.tool.migration;

@@ -20,10 +20,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * has started, so this class runs first.
  *
  * <p>This class makes the first seed node try to join the other seed nodes, without falling back to
- * a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the node has saved a
- * placement table (the record of which nodes hold the replicas) in an earlier run, because the node
- * has then already belonged to a cluster. With a different downing provider, this class does
- * nothing.
+ * a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the node has a saved
+ * placement table (the record of which nodes hold the replicas). With a different downing provider,
+ * this class does nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}

@@ -32,9 +32,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * chooses.
  *
  * <p>{@link #init} does not create a group by itself. It only registers the machine on this node,
- * which then reports the machine to the other nodes. When as many nodes have reported it as the
- * group needs replicas, the {@link MachinePlanner} bootstraps the group and assigns its replicas to
- * nodes.
+ * which then reports the machine to the other nodes. The {@link MachinePlanner} then bootstraps the
+ * group and assigns its replicas to nodes.
  */
 final class ClusterMachineGroups implements MachineGroups {
   /**

@@ -143,7 +143,7 @@ public final class ClusterPlacement implements Placement {
 
   /**
    * Returns true if this node has a data directory that contains a saved placement table. The check
-   * does not start any component or create any file.
+   * does not start any component.
    */
   public static boolean hasSavedTable(ActorSystem<?> system) {
     return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();

@@ -44,8 +44,8 @@ record OutdatedReplicas(
    * group/dataDir/groupId}, where {@code dataDir} is the number of a data directory in the {@link
    * PlacementTable}, and {@code groupId} is the group's current id. If the data directory has an
    * outdated replica, the response is {@code term/index/isComplete}: the term and index of the last
-   * entry in that replica's log, and false if the replica has lost part of its log. Otherwise the
-   * response is empty.
+   * entry in that replica's log, and false if the replica may have lost part of its log. Otherwise
+   * the response is empty.
    */
   void serve() {
     node.serve(SERVICE, (content, timeout) -> answer(content));
@@ -78,9 +78,9 @@ record OutdatedReplicas(
 
   /**
    * Asks the node of a data directory for its outdated replica of a group. The returned status
-   * contains only the last term and index of the replica's log, and whether the replica has lost
-   * part of that log. The result is empty if the directory has no outdated replica, and fails if
-   * the node does not respond.
+   * contains only the last term and index of the replica's log, and whether the replica may have
+   * lost part of that log. The result is empty if the directory has no outdated replica, and fails
+   * if the node does not respond.
    *
    * @param group a group that has been recovered before
    */

@@ -62,7 +62,7 @@ public record PlacementStatus(
     DOWN,
     /**
      * The data directory's node has been unreachable for {@code pekko-raft.placement.lost-after},
-     * or was declared lost. The directory's replicas are re-created on other nodes.
+     * or was declared lost. The directory's replicas are re-created in other data directories.
      */
     LOST
   }
@@ -98,9 +98,9 @@ public record PlacementStatus(
    *     replica
    * @param to the name of the node that receives the replica, or empty if the move only removes a
    *     replica
-   * @param progress how far the new replica has caught up, from 0 to 1. During a snapshot transfer,
-   *     this is the fraction of the snapshot that has been received. Otherwise it is the fraction
-   *     of the group's log that has been applied
+   * @param progress how far the new replica has caught up, from 0 to 1. While the replica is
+   *     receiving a copy of the group's data, this is the fraction of the copy that has been
+   *     received. Otherwise it is the fraction of the group's log that has been applied
    */
   public record Move(String group, Optional<String> from, Optional<String> to, double progress) {}
 }

@@ -244,15 +244,15 @@ public final class RecoveryOperations {
 
   /**
    * Returns the numbers of the data directories that the recovery abandons, which means that they
-   * must never be used again. These are the directories of the nodes that the operator has named,
-   * and the directories that an earlier recovery has abandoned.
+   * must never be used again. These are the unreachable directories of the nodes that the operator
+   * has named, and the directories that an earlier recovery has abandoned.
    *
    * <p>The operator must also name a node that the placement table already marks as lost. That mark
    * is set automatically after {@code pekko-raft.placement.lost-after}, and does not prevent the
    * node from returning with its directory.
    *
-   * @throws IllegalArgumentException if a named node is unknown or still reachable, or if an
-   *     unreachable directory is neither on a named node nor already abandoned
+   * @throws IllegalArgumentException if a named node is unknown or has no unreachable directory, or
+   *     if an unreachable directory is neither on a named node nor already abandoned
    */
   private SortedSet<Integer> lostDataDirs(PlacementTable table, Set<String> lostNodes) {
     var lost = new TreeSet<Integer>();

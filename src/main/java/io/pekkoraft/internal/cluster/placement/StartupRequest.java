@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Retries requests to Raft groups while a node is starting. At that time a request often fails only
+ * Retries requests to a Raft group that is starting. At that time a request often fails only
  * because the group has not elected a leader yet.
  */
 public final class StartupRequest {

@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 
 /**
  * Statistics of the completed commands of one entity type, with a histogram of their latencies.
- * Here, a command is a write of a persistent entity to this library's replicated Pekko Persistence
- * journal; see {@link EntityTraffic}.
+ * Here, a command is a write of a persistent entity through this library's Pekko Persistence
+ * plugins; see {@link EntityTraffic}.
  *
  * <p>The histogram consists of 24 plain counters, which nodes can add, subtract and send as JSON.
  * HdrHistogram is not used because it would be an additional dependency.

@@ -15,8 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Wraps the snapshot format of an application's state machine, so that a peer can tell a failure of
- * the application's code from a failure of the library or the disk. Each call goes through {@link
+ * Wraps the snapshot format of an application's state machine. Each call goes through {@link
  * ApplicationCode}, which turns a failure of the application's code into an {@link
  * ApplicationFailure}.
  */

@@ -38,8 +38,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>The supervisor runs the actor as its child during each {@link LeadershipPeriod} of any of the
  * group's peers in this actor system, regardless of who spawned the peer. It starts a new child
  * only after the previous child has terminated, and restarts a failed child after a backoff. It
- * also reports each failure to the leading peer, which tries to transfer its leadership if the
- * failures continue.
+ * also reports the failures to the leading peer, which tries to transfer its leadership if they
+ * continue.
  */
 public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   /**

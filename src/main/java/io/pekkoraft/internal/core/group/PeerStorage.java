@@ -29,9 +29,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Locates, checks and deletes the persistent data of a peer. That data consists of the peer's
- * snapshot files and its journal, which is the Pekko Persistence event stream that holds its term,
- * vote and Raft log.
+ * Locates, checks and deletes the snapshot files and the journal of a peer. The journal is the
+ * Pekko Persistence event stream that holds the peer's term, vote and Raft log.
  *
  * <p>Some checks are possible only with the <em>embedded journal</em>, the built-in journal plugin
  * that writes to the write-ahead log in the node's data directory ({@code pekko-raft.data-dir},

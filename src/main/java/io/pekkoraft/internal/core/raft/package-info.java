@@ -38,7 +38,7 @@
  * <h2>Where to find the state of Figure 2</h2>
  *
  * <table>
- * <caption>The paper's variables, read through a role's fields {@code state} and {@code peer}</caption>
+ * <caption>The paper's variables in the code ({@code state} and {@code peer} are a role's fields)</caption>
  * <tr><td>currentTerm, votedFor<td>{@code state.termAndVote()}
  * <tr><td>log[]<td>{@code state.log()}
  * <tr><td>commitIndex<td>{@code state.log().committed()}

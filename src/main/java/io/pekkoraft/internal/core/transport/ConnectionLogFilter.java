@@ -35,8 +35,7 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   public ConnectionLogFilter(ActorSystem.Settings settings, EventStream events) {
     super(settings, events);
     // Check the dependencies here, because remoting loads the serializers before any extension
-    // starts. If a dependency is missing or unsupported, loading would fail before an extension
-    // could report the cause.
+    // starts. If loading failed, no extension could report the cause.
     SupportedStack.require();
     SupportedStack.requireActorProvider(settings.config());
     // Check here that the configuration still lists the Pekko extensions that this library needs at

@@ -188,9 +188,7 @@ public final class PeerAddresses {
     return isAccepted;
   }
 
-  /**
-   * Removes the announced peers whose announcement has not been repeated since the previous call.
-   */
+  /** Removes the announced peers that have not been announced since the previous call. */
   public void forgetSilentPeers() {
     announced.keySet().retainAll(recentlyAnnounced);
     recentlyAnnounced.clear();

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  *       exists.
  *   <li>{@code claim} overrides the ownership check, which prevents two copies of a cluster from
  *       writing to the same location. It lets this cluster write to the archive although the check
- *       has forbidden it. The status is 409 if the check has not forbidden it.
+ *       has forbidden it. The status is 409 if writing is not forbidden.
  *   <li>{@code base} requests a new base backup, which is a full backup in the archive.
  *   <li>{@code close} stops the cluster from accepting writes and uploads its last writes, so that
  *       a standby (a copy of the data that is kept up to date from the archive) can take over. The
@@ -62,8 +62,8 @@ final class ArchiveRoute extends AdminDirectives {
 
   /**
    * The path of the {@code undelete} route, which is exempt from the server's body size limit
-   * because its body contains a whole entity. The route applies its own, larger limit after it has
-   * checked the admin token.
+   * because its body contains a whole entity. The route applies its own limit after it has checked
+   * the admin token.
    */
   static final String UNDELETE_PATH = "/raft/archive/undelete";
 

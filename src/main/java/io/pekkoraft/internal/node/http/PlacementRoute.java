@@ -23,11 +23,10 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The HTTP routes that show and control the placement, which is the assignment of the replicas of
- * each Raft group to cluster nodes. Most routes delegate to {@link PlacementAdmin}. The routes for
+ * Raft groups to cluster nodes. Most routes delegate to {@link PlacementAdmin}. The routes for
  * upgrades and for erasing deleted data from disk are also here. A format version is a single
  * number that covers all formats in which the library stores and sends data. To finalize an upgrade
- * is to activate the newest format version that all nodes support, after which the upgrade cannot
- * be rolled back.
+ * is to activate the newer format version, after which the upgrade cannot be rolled back.
  *
  * <p>All paths are under {@code /raft/placement}. In the tables below, a path is followed by its
  * JSON body, if there is one, and a question mark denotes an optional field. The following routes

@@ -18,8 +18,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * Removes sensitive texts from a status before it is sent to a client that is not authorized to
- * read the application's data. The status and health routes require no admin token, so any client
- * that can reach the server can call them.
+ * read the application's data. The status and health routes require no admin token.
  *
  * <p>File paths are removed, and so is every text that may quote an exception, because an exception
  * message may contain a path or application data. Numbers, states, and names that come from the

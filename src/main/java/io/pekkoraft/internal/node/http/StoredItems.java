@@ -19,8 +19,8 @@ import java.util.Optional;
 
 /**
  * Converts stored events, snapshots and durable states to the readable form that {@link
- * EntitiesRoute} sends to an operator. A payload is shown as JSON if possible, and otherwise as the
- * text of the deserialized object. The conversion may therefore run the application's serializers.
+ * EntitiesRoute} sends to an operator. If possible, a payload is shown as JSON or as the text of
+ * the deserialized object. The conversion may therefore run the application's serializers.
  */
 final class StoredItems {
   /**

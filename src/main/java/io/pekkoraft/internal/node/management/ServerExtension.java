@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A Pekko extension that starts the library's HTTP server (console, admin routes and monitoring)
  * when the actor system starts, unless {@code pekko-raft.http.port} is {@code off}. No server is
- * started in a test that uses Pekko's in-memory persistence plugins (see {@link TestPlugins}).
+ * started if {@link TestPlugins} detects a test that uses Pekko's in-memory persistence plugins.
  * Every actor system loads this class, and Pekko HTTP is an optional dependency, so the class must
  * not load Pekko HTTP if the setting is {@code off}.
  */

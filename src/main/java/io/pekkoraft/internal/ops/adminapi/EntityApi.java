@@ -121,7 +121,7 @@ public interface EntityApi {
    * A request to apply a cleanup (a deletion of stored data) that has been previewed.
    *
    * @param versions the version that the preview reported for each entity, by persistence id. A
-   *     version is an opaque string that changes when the entity is written to or repaired. An
+   *     version is an opaque string that changes, for example, when the entity gets a new event. An
    *     entity whose version has changed since the preview is skipped
    */
   @JsonInclude(NON_ABSENT)

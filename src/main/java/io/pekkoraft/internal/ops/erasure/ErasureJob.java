@@ -37,8 +37,8 @@ final class ErasureJob implements BackgroundJob {
   private final ErasureSchedule schedule;
 
   /**
-   * The most recent erasure requests from operators by request id, oldest first. They are kept only
-   * in memory, so a restart of the node loses them.
+   * The most recent erasure requests by request id, oldest first. They are kept only in memory, so
+   * a restart of the node loses them.
    */
   private final Map<String, Request> requests = new LinkedHashMap<>();
 
@@ -52,8 +52,8 @@ final class ErasureJob implements BackgroundJob {
 
   /**
    * The start time of the last completed pass, which {@link ErasureSchedule#isTooSoon} uses to keep
-   * scheduled passes apart. Empty if no pass has completed, or if the last pass served an
-   * operator's request, because such a pass does not delay the next one.
+   * scheduled passes apart. Empty if no pass has completed, or if the last pass served a request,
+   * because such a pass does not delay the next one.
    */
   private Optional<Instant> lastPass = Optional.empty();
 
@@ -102,7 +102,7 @@ final class ErasureJob implements BackgroundJob {
    * The erasure pass that is in progress, with the facts that were recorded when it started.
    *
    * @param oldest the estimated time of the oldest deletion that the pass erases
-   * @param serves the operator requests that were waiting for a pass when this pass started
+   * @param serves the requests that were waiting for a pass when this pass started
    */
   private record Running(
       ErasurePass pass,

@@ -83,12 +83,12 @@ record ErasureSchedule(Duration eraseWithin) {
    * Returns true if an erasure pass should start, which is normally when half of {@code
    * erase-within} has elapsed since {@code deletedAt}.
    *
-   * <p>A replica is <em>dropped</em> when it is removed from the node, or replaced by a copy from
-   * another node. Its data may then remain in other files, such as the node's write-ahead log. If
-   * the replica had fallen behind, this includes data that its group has deleted without this
-   * node's knowledge. A node that has just started may have been down for a long time, so these
-   * deletions may be much older than {@code deletedAt}. If both flags are true, the pass is
-   * therefore already due after the {@linkplain #GRACE grace period}.
+   * <p>A replica is <em>dropped</em> when, for example, it is removed from the node or replaced by
+   * a copy from another node. Its data may then remain in other files, such as the node's
+   * write-ahead log. If the replica had fallen behind, this includes data that its group has
+   * deleted without this node's knowledge. A node that has just started may have been down for a
+   * long time, so these deletions may be much older than {@code deletedAt}. If both flags are true,
+   * the pass is therefore already due after the {@linkplain #GRACE grace period}.
    *
    * @param deletedAt the time of the oldest deletion that the node knows of and has not yet erased
    * @param hasDroppedReplica whether the node has dropped a replica that may have missed deletions
@@ -138,8 +138,8 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /**
    * Returns which lagging followers a pass still waits for. A pass does not wait for followers that
-   * are down if an operator has requested an erasure. It waits for no follower in the last quarter
-   * of {@code erase-within}, provided that it has already run for the grace period.
+   * are down if an erasure has been requested. It waits for no follower in the last quarter of
+   * {@code erase-within}, provided that it has already run for the grace period.
    */
   Patience patience(Instant deletedAt, Instant passBegan, boolean isRequested, Instant now) {
     if (now.isAfter(deletedAt.plus(eraseWithin.dividedBy(4).multipliedBy(3)))

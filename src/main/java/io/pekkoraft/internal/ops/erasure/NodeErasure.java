@@ -103,7 +103,7 @@ public final class NodeErasure implements Extension {
   private CompletionStage<Progress> ask(Function<ErasureJob, Progress> question) {
     var progress = started.orElseThrow().actor().call(question);
     // Wake the job, so that it checks the request again now. The request is thus checked frequently
-    // while an operator is polling its progress, without a short timer in the job.
+    // while a caller is polling its progress, without a short timer in the job.
     wake();
     return progress;
   }

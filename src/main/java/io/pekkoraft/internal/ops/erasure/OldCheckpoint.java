@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An <em>erasure</em> physically removes deleted data from a node's files, so it cannot finish
  * while such a checkpoint exists. The node starts an erasure on its own, to meet a deadline: the
- * time of the deletion plus the setting {@code erase-within}. An operator can also request an
- * erasure.
+ * time of the deletion plus the setting {@code erase-within}. An operator or the application can
+ * also request an erasure.
  *
  * <p>A checkpoint is deleted if its reader sends no request for a certain time, the <em>lease</em>.
  * For a replica copy, the lease is 15 minutes, because the reading node may be restarting. If that
@@ -49,8 +49,8 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   /**
    * Limits how long the erasure waits for this checkpoint. If the erasure's deadline is near (see
    * {@link ErasureSchedule}), the checkpoint is deleted, which aborts the copy or backup that reads
-   * it. Otherwise, if an operator has requested the erasure, the lease of a checkpoint for a
-   * replica copy is shortened.
+   * it. Otherwise, if the erasure has been requested, the lease of a checkpoint for a replica copy
+   * is shortened.
    */
   void endIfDue(Patience patience) {
     if (patience == Patience.NONE && !isGone()) {

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delays an erasure (the removal of deleted data from the node's files) that an operator has
- * requested, until the views have deleted their rows for the deleted data. A view is a set of
- * tables in the event store that a projection fills. For example, a customer's last event makes a
- * projection's handler delete the customer's rows. If the erasure started before the handler had
- * processed that event, the rows would remain on disk.
+ * Delays a requested erasure (the removal of deleted data from the node's files) until the views
+ * have deleted their rows for the deleted data. A view is a set of tables in the event store that a
+ * projection fills. For example, a customer's last event makes a projection's handler delete the
+ * customer's rows. If the erasure started before the handler had processed that event, the rows
+ * would remain on disk.
  *
  * <p>The wait queries all Raft groups of the event store, because a row may be stored in a
  * different group than the events from which it was derived. Deleted data is hidden at once, and is

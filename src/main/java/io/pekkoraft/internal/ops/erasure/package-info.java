@@ -3,7 +3,7 @@
  * deletion alone only hides the data from readers.
  *
  * <p>{@code NodeErasure} is the entry point on each node. {@code ErasureJob} decides when to erase,
- * {@code ErasurePass} rewrites the files, and {@code ClusterErasure} forwards an operator's request
- * to all nodes. The design is described in docs/internals/decisions/event-store.md.
+ * {@code ErasurePass} rewrites the files, and {@code ClusterErasure} forwards a request to all
+ * nodes. The design is described in docs/internals/decisions/event-store.md.
  */
 package io.pekkoraft.internal.ops.erasure;

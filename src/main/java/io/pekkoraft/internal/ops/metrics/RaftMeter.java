@@ -201,7 +201,9 @@ public enum RaftMeter {
       "entity.commands", "Duration of the writes that this node has sent, by entity type."),
   ENTITY_FAILURES(
       "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
-  /** The bytes read by the scrub, which is a rate-limited background check for corrupt data. */
+  /**
+   * The bytes processed by the scrub, which is a rate-limited background check for corrupt data.
+   */
   SCRUB_SIZE(
       "scrub.size",
       Unit.BYTES,

@@ -74,11 +74,10 @@ public final class CleanupRun {
    * Creates a run for the given cleanup.
    *
    * @param requireUnused a check that must throw an {@link IllegalStateException} if the
-   *     application may be using any of the given entities. The run calls it with the selected
-   *     entities and a timeout when a deletion of entities by prefix is previewed or applied. The
-   *     run omits the check if the cleanup has the option {@code IN_USE} (which allows deleting
-   *     entities that are in use) or {@code ONLY_EMPTY} (which selects only ids that have no data
-   *     left)
+   *     application may be using any of the given entities. The run calls it with a timeout when a
+   *     deletion of entities by prefix is previewed or applied. The run omits the check if the
+   *     cleanup has the option {@code IN_USE} (which allows deleting entities that are in use) or
+   *     {@code ONLY_EMPTY} (which selects only ids that have no data left)
    */
   public CleanupRun(
       ActorSystem<?> system,

@@ -25,8 +25,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>A node that restarts with its replicas does not need the latch. As soon as its replicas have
  * caught up, its groups again have the replicas that they had before it stopped. Making such a node
- * wait for other nodes would block a cold start of a cluster whose nodes are started one by one,
- * each after the previous node is ready.
+ * wait for other nodes would block a cold start of the cluster.
  *
  * <p>This class is thread-safe.
  */

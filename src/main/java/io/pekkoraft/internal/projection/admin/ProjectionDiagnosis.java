@@ -61,9 +61,9 @@ record ProjectionDiagnosis(
       return status(name, stored, current.orElse(own), Optional.empty());
     }
     Predicate<Report> isOfRebuild = it -> it.buildNumber() == next.get().header().buildNumber();
-    // The served build may be frozen, which means that it processes no more events so that the
-    // rebuild can catch up with it. The instances then run only for the rebuild. Count their
-    // reports for the served build too, so that the served build is not shown as stopped.
+    // The served build may be frozen, which means that it processes no more events. The instances
+    // then run only for the rebuild. Count their reports for the served build too, so that the
+    // served build is not shown as stopped.
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
@@ -80,7 +80,7 @@ record ProjectionDiagnosis(
   /**
    * Returns the status of one build.
    *
-   * @param own the reports of the instances that run for this build
+   * @param own the instance reports that count for this build
    */
   private CompletionStage<ProjectionStatus> status(
       String name,
@@ -88,12 +88,12 @@ record ProjectionDiagnosis(
       InstanceReports own,
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    // Omit stored instances that no longer run according to an operator (`ctl retire`), or whose
-    // slices other instances have taken over. Also omit an instance for which the store has
-    // recorded neither the tags or slices that it reads nor an offset. Such an instance may never
-    // have processed an event, for example because the store rejected its tags or slices. If the
-    // deployment that added the instance is rolled back, the instance would otherwise be shown as
-    // stopped forever.
+    // Omit stored instances that no longer run according to the application or an operator (`ctl
+    // retire`), or whose slices other instances have taken over. Also omit an instance for which
+    // the store has recorded neither the tags or slices that it reads nor an offset. Such an
+    // instance may never have processed an event, for example because the store rejected its tags
+    // or slices. If the deployment that added the instance is rolled back, the instance would
+    // otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())

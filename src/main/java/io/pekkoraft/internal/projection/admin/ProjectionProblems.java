@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 /**
  * Derives problems for the cluster status from the status of one projection.
  *
- * <p>Deleting an event hides it at once. The event store physically removes the event in the same
- * write or later. It delays the removal for a projection that has not processed the event yet, but
- * only for a limited time.
+ * <p>Deleting an event hides it from its entity at once. The event store physically removes the
+ * event in the same write or later. It delays the removal for a projection that has not processed
+ * the event yet, but only for a limited time.
  *
  * <p>There are three kinds of problems:
  *

@@ -119,10 +119,10 @@ public final class ProjectionReader {
   }
 
   /**
-   * Returns the state of a projection, and fails if the projection is known to have no view. The
-   * store learns whether there is a view only when an instance (the part of a projection that has
-   * one {@code ProjectionId}) starts. This method therefore does not fail if no instance is
-   * recorded, as after an operator has reset the projection to process all events again.
+   * Returns the state of a projection, and fails if the projection is known to have no view. After
+   * a projection has been reset to process all events again, the store learns whether there is a
+   * view only when an instance (the part of a projection that has one {@code ProjectionId}) starts.
+   * This method therefore does not fail if no instance is recorded.
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)

@@ -38,7 +38,7 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <p>While a view (the tables that a projection fills) is being rebuilt from the first event, it
  * has two builds (sets of offsets and rows): the old build that readers use, and the new build. The
- * skip order is stored in each build in which the instance is failing on the event.
+ * skip order can be stored in both builds.
  */
 public record ProjectionSkips(
     ActorSystem<?> system, ProjectionMonitor monitor, StoredProjection stored) {

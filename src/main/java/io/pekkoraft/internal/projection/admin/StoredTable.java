@@ -214,7 +214,7 @@ public final class StoredTable {
 
   /**
    * Returns the commit that deletes a row. The commit is conditional on the row's current revision,
-   * a number that increases whenever the row is written. A delayed duplicate of the request
+   * a number that increases whenever a commit writes the row. A delayed duplicate of the request
    * therefore cannot delete a row that is written later under the same key.
    */
   private static Commit deletion(String name, long build, ProjectionRequests.Row row) {

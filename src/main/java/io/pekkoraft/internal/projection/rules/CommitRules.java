@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 
 /**
  * Validates and applies the commits of a projection, using optimistic concurrency control (Kung and
- * Robinson, 1981). A commit stores new offsets and, for a projection with a view, a transaction
+ * Robinson, 1981). A commit can store new offsets and, for a projection with a view, a transaction
  * that changes rows of the view. A view is a set of tables in the event store that the projection
  * fills.
  *
@@ -276,8 +276,9 @@ final class CommitRules {
 
   /**
    * Returns true if the transaction has read or would change a row that was written with a higher
-   * view version. Unless it comes from an operator, such a commit is rejected, because an older
-   * release drops the fields that it does not know, even from a row that it only copies or moves.
+   * view version. If it comes from a projection instance, such a commit is rejected, because an
+   * older release drops the fields that it does not know, even from a row that it only copies or
+   * moves.
    *
    * <p>The check applies only while the view records a higher version than that of the transaction.
    * An operator resets the recorded version with {@code ProjectionAdmin.rollBack}, after which the

@@ -28,9 +28,8 @@ import org.apache.pekko.Done;
  *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
  *       offset of the store's latest write just before the build first reads that tag or type. The
  *       build still reads the earlier events, except those of entities that had by then been
- *       deleted as a whole, for example with the command {@code delete-entity}. The build receives
- *       no event of such an entity, so it never sees a partial history, and the missing events are
- *       not a gap. See {@link SourceStarts}.
+ *       deleted as a whole, for example with the command {@code delete-entity}. The build ignores
+ *       such entities in that tag or type. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

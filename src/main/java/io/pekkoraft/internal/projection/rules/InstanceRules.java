@@ -22,13 +22,13 @@ import org.apache.pekko.Done;
  * rows are kept in the event store.
  *
  * <p>If two instances read the same events, or if an instance continued from its offset with a
- * different query, events could be processed twice or not at all. These rules reject such
- * registrations. When the number of instances changes, {@link SliceHandover} moves slices between
- * the instances, and these rules store the result.
+ * different query, events could be processed twice or not at all. These rules decide whether such a
+ * registration is allowed. When the number of instances changes, {@link SliceHandover} moves slices
+ * between the instances, and these rules store the result.
  *
- * <p>{@link #retire} marks an instance as <em>given up</em>, which means that an operator has
- * declared that it no longer runs. {@code Instance.isRetired} means something else: other instances
- * have taken over all its slices.
+ * <p>{@link #retire} marks an instance as <em>given up</em>, which means that the instance has been
+ * declared to no longer run. {@code Instance.isRetired} means something else: the instance reads
+ * only slice ranges, but owns none of their slices.
  *
  * @param state the state of one build (the projection's data since its creation or a rebuild), with
  *     all instances
@@ -58,10 +58,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return claim(request.key(), isKnown ? before.sources() : request.sources());
   }
 
-  /**
-   * Tries again to acquire the slices of an instance's recorded sources. An instance repeats this
-   * request while other instances still own some of these slices.
-   */
+  /** Repeats the claim of an instance to the slices of its recorded sources. */
   RequestDecision<Done> claim(String key) {
     var instance = state.instance(key);
     if (instance.isEmpty()) {
@@ -136,7 +133,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
    *
    * <p>Two queries by slices of one entity type may overlap, because {@link SliceHandover} then
    * moves the common slices from one instance to the other. However, their ranges must differ,
-   * unless {@code other} has already lost all its slices to other instances.
+   * unless {@code other} owns none of the slices that it reads.
    *
    * <p>For all other pairs of queries, the rule depends on whether the projection has a view. With
    * a view, every overlap is rejected, because the view would get the common events twice or not at

@@ -10,12 +10,11 @@ import org.apache.pekko.Done;
 
 /**
  * Prevents requests from seeing a partially applied large change of a view (a set of tables that a
- * projection fills). A projection commits its changed rows together with its new offsets. A
- * <em>large change</em> is such a commit that does not fit into one Raft command. Its data is first
- * stored in pieces that have no effect, and then a single write commits them all. Afterward, the
- * pieces are applied to the rows in several batches, with one Raft command for each batch: see
- * {@link ViewChange}. Until the last batch has been applied, reads of the view wait. Any other
- * write to the projection is handled only after the remaining batches have been applied.
+ * projection fills). A <em>large change</em> is a change that does not fit into one Raft command.
+ * Its data is first stored in pieces that have no effect, and then a single write commits them all.
+ * Afterward, the pieces are applied to the rows in several batches, with one Raft command for each
+ * batch: see {@link ViewChange}. Until the last batch has been applied, reads of the view wait. Any
+ * other write to the projection is handled only after the remaining batches have been applied.
  */
 final class LargeChangeRules {
   private LargeChangeRules() {}

@@ -49,9 +49,9 @@ public record ProjectionContent(ReadHandle handle) {
   }
 
   /**
-   * Returns the content as if any unfinished large change of the projection's view had been applied
-   * completely. A change that is too large for one Raft command is first stored in pieces, and is
-   * applied to the rows only later.
+   * Returns the content as if an unfinished large change of the rows that the view's readers use
+   * had been applied completely. A change that is too large for one Raft command is first stored in
+   * pieces, and is applied to the rows only later.
    */
   private ProjectionContent whole(String projection) {
     return new ProjectionContent(LargeChangeRules.withWholeChanges(projection, handle));

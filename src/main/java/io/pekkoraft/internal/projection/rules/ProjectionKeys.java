@@ -33,7 +33,7 @@ import java.util.Arrays;
  *                    p partition          the offset of a partition of a source such as Kafka
  *                    r row-key            a row
  *                    s                    the summary of the skipped events
- *                    t reference          a skipped event or a manual change of an offset,
+ *                    t reference          a skipped event or a move of an offset,
  *                                         identified by its instance and offset
  *                    x index-key row-key  an index entry, whose value is the row's key
  * </pre>

@@ -38,8 +38,7 @@ record RegistrationRules(StoredBuild build) {
   RequestDecision<Registration> register(Register request) {
     if (!build.is(request.buildNumber())) {
       // The build that the request names has been discarded, for example by a rebuild. Record
-      // nothing and report no error, because the instance finds out when its first commit is
-      // rejected.
+      // nothing and report no error, because the instance finds that out later.
       return change -> new Registration(0, change.room());
     }
     if (build.header().origin() == Origin.OUTDATED) {

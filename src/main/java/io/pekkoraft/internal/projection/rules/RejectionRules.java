@@ -107,10 +107,10 @@ record RejectionRules(StoredBuild build) {
   /**
    * Fails the request of a view's reader if the view has a rejected instance.
    *
-   * @param inBuild the number of the build (set of offsets and rows) that the request names. The
-   *     application's readers pass the placeholder {@code ProjectionRequests.SERVED}, and only
-   *     their requests are failed. The projection's handlers, and an operator who deletes a row,
-   *     pass a real build number
+   * @param inBuild the number of the build (set of offsets and rows) that the request names.
+   *     Readers pass the placeholder {@code ProjectionRequests.SERVED}, and only their requests are
+   *     failed. The projection's handlers, and an operator who deletes a row, pass a real build
+   *     number
    */
   void requireNoneForReader(long inBuild) {
     var rejections =

@@ -135,7 +135,7 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if it is certain that the view has missed nothing in the given feeds. Finding no
+   * Returns true if it is certain that the view has reached the goal in the given feeds. Finding no
    * unprocessed entries is not sufficient, because an event may have been deleted, and have
    * disappeared from its feed, before the view read it.
    */

@@ -7,7 +7,7 @@ import java.util.List;
  * Selects the builds of a projection that one {@link InstanceActor} works on. An <em>instance</em>
  * is the part of a projection that has one {@code ProjectionId}. A <em>build</em> is a numbered set
  * of the projection's offsets and rows. The first build begins when the projection is created. Each
- * <em>rebuild</em>, which processes all events again, begins a new build.
+ * <em>rebuild</em>, which processes the source again, begins a new build.
  *
  * <p>During a rebuild, an instance of a projection with a view (a set of tables in the event store)
  * normally fills both the build that is served to readers and the new build, and a failure in one

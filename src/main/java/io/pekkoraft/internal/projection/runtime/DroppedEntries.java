@@ -213,7 +213,7 @@ final class DroppedEntries {
     /**
      * The phase in which a {@link SourceTrial} is running.
      *
-     * @param checkedTo the offset of the last read entry that this trial covers
+     * @param checkedTo the offset up to which entries count as checked after this trial
      */
     private Behavior<Message> trying(long checkedTo) {
       var start = start();
@@ -278,7 +278,7 @@ final class DroppedEntries {
 
     /**
      * Returns the phase that follows a check of the entries up to {@code checkedTo}. Another check
-     * starts only if a query has read newer entries.
+     * follows directly only if a query has read newer entries.
      */
     private Behavior<Message> afterCheck(long checkedTo) {
       return lastRead > checkedTo ? patient(lastRead) : idle();

@@ -26,7 +26,8 @@ import scala.jdk.javaapi.OptionConverters;
  * @param provider the source provider that the application has passed
  * @param open opens the stream of envelopes, given a function that reads the stored offset
  * @param initialOffset supplies the offset at which an instance starts if it has never stored an
- *     offset. It is ignored if the projection was rebuilt, that is, restarted from the first event
+ *     offset. It is ignored if the projection was rebuilt, that is, restarted from the beginning of
+ *     its source
  * @param acceptsGap true if an instance may start even though some events that it would have to
  *     read have been deleted and are no longer stored
  */

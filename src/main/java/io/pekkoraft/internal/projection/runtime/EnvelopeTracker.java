@@ -197,12 +197,12 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     }
     // Find out whether the envelope is a part without an offset of its own. An entry in
     // sharedOffsets does not prove that. If the source buffers elements, the query may already have
-    // reported such a part while this envelope is still the previous event, which can have an equal
-    // offset. Recognize the previous event by the identity of its offset object, ofEarlier.
+    // reported such a part while this envelope is still the previous element, which can have an
+    // equal offset. Recognize the previous element by the identity of its offset object, ofEarlier.
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
     // If the source has copied the offset object, it is identical to neither ofEarlier nor ofPart.
-    // The first envelope with this offset could then be either the previous event or the part, so
+    // The first envelope with this offset could then be either the previous element or the part, so
     // leave partOf empty for it.
     var partOf =
         shared

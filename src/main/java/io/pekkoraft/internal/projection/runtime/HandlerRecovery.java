@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * handler has produced for a view (the tables that a projection fills) cannot be stored, for
  * example because they are too large. Pekko's {@link HandlerRecoveryStrategy} decides what happens,
  * unless an operator has ordered the envelope to be skipped. The strategy cannot skip an envelope
- * after a failure that is unrelated to the envelope (see {@link RecoveryRule#skipsAfter}). If
- * neither a retry nor a skip applies, the {@link ProjectionRun} (the current execution of the
+ * after certain failures that are unrelated to the envelope (see {@link RecoveryRule#skipsAfter}).
+ * If neither a retry nor a skip applies, the {@link ProjectionRun} (the current execution of the
  * projection instance) fails.
  *
  * <p>Failures of the run's own requests to the event store are not passed to this class, so they
@@ -102,7 +102,7 @@ final class HandlerRecovery<E> {
     }
     var isOrdered = run.skips.isOrdered(envelope);
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
-    // After the run has skipped an envelope at an operator's order, it continues with later
+    // After the run has skipped an envelope at an operator's order, it may continue with later
     // envelopes before it commits the skip. Until that commit, report only a failure that ends the
     // run. The reason is that ProjectionSkips, which waits for the skip on the operator's behalf,
     // watches the reported failures. If it saw a failure at a later envelope but no committed skip,

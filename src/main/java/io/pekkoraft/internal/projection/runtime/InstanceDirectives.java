@@ -10,15 +10,16 @@ import java.util.Optional;
  * ProjectionId}) must restart or wait, based on the projection's stored state. {@link
  * InstanceActor} applies these rules to the state that it polls.
  *
- * <p>An operator cannot send a command to an instance directly, because the instance may be running
- * on any node, or on none. The operator changes the stored state instead, for example by pausing
- * the projection, and each instance compares the new state with the state in which it started. Such
- * a change is called a <em>directive</em>.
+ * <p>An operator does not send a command to an instance directly, because the instance may be
+ * running on any node, or on none. The operator changes the stored state instead, for example by
+ * pausing the projection, and each instance compares the new state with the state in which it
+ * started. Such a change is called a <em>directive</em>.
  *
  * <p>A projection may fill a <em>view</em>, which is a set of tables in the event store. A
- * <em>rebuild</em> makes the projection process all events again. A <em>build</em> consists of the
- * projection's offsets and the view's rows since the projection was created or since a rebuild
- * started. Dropping (removing) or rebuilding a projection leads to a higher build number.
+ * <em>rebuild</em> makes the projection process its source again from the beginning. A
+ * <em>build</em> consists of the projection's offsets and the view's rows since the projection was
+ * created or since a rebuild started. Dropping (removing) or rebuilding a projection leads to a
+ * higher build number.
  */
 final class InstanceDirectives {
   /**
@@ -28,8 +29,8 @@ final class InstanceDirectives {
    */
   enum Wait {
     /**
-     * An operator has dropped the projection, which removes its offsets and rows. A run would
-     * create the projection again, and process all envelopes a second time.
+     * The projection has been dropped, which removes its offsets and rows. A run would create the
+     * projection again, and process all envelopes a second time.
      */
     DROPPED(
         "was dropped. When any of its instances starts again, all instances start from the"

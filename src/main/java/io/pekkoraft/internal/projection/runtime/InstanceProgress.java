@@ -105,8 +105,8 @@ final class InstanceProgress {
       }
     } else if (event instanceof UpkeepFailed failure && failures == 0) {
       // The status shows only the last failure. Show a failure of background work only if no other
-      // failure is counted, so that it cannot hide the offset of a failing event, which an operator
-      // needs in order to skip that event.
+      // failure is counted, so that it cannot hide the offset of a failing envelope, which an
+      // operator needs in order to skip that envelope.
       show(failure.cause());
     }
   }

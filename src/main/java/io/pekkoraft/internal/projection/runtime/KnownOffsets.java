@@ -299,9 +299,9 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns the offset after which the source must continue: the latest delivered offset if there
-   * is one, and otherwise the stored offset. The offsets of partitions are combined into a {@link
-   * MergeableOffset}.
+   * Returns the offset after which the source must continue: the offset in {@link #received} if
+   * there is one, and otherwise the stored offset. The offsets of partitions are combined into a
+   * {@link MergeableOffset}.
    */
   @SuppressWarnings("unchecked") // The application reads the same offset type that it has stored.
   synchronized <O> Optional<O> latest() {
@@ -323,7 +323,7 @@ final class KnownOffsets {
   /**
    * Returns what a run must commit after it has processed the envelopes with the given offsets.
    *
-   * @param run the number that identifies the run, or 0 if an operator sets the offsets
+   * @param run the number that identifies the run, or 0 if the offsets are not stored by a run
    */
   synchronized List<StoredOffset> after(Stream<Object> offsets, long run) {
     var latest = new LinkedHashMap<Name, Object>();
@@ -341,8 +341,8 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns what an operator must commit to clear the offsets, so that the instance starts again
-   * with the first envelope.
+   * Returns what must be committed to clear the offsets, so that the instance starts again with the
+   * first envelope.
    */
   synchronized List<StoredOffset> cleared() {
     var usesPartitions = storedOrInitial(own).value().isEmpty();

@@ -695,8 +695,7 @@ final class ProjectionRun<O, E> {
   /**
    * Checks with a {@link SourceTrial} whether the source currently delivers no envelope after the
    * given offset. The returned stage completes with true only if the source has read to the end of
-   * its feeds without delivering an envelope. The offset is passed to the source without a check of
-   * its type.
+   * its feeds. The offset is passed to the source without a check of its type.
    */
   @SuppressWarnings("unchecked")
   CompletionStage<Boolean> deliversNothingAfter(Object offset) {
@@ -704,10 +703,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the offsets of processed envelopes. The store keeps a list of <em>skipped</em> events
-   * for operators, and the same commit adds the run's skips up to these offsets to that list. A run
-   * skips an event that it cannot process if the recovery strategy, the setting {@code
-   * skip-unreadable} or an operator tells it to (see {@link RunSkips}).
+   * Stores the given offsets. The store keeps a list of <em>skipped</em> events for operators, and
+   * the same commit adds the run's skips up to these offsets to that list. A run skips an event
+   * that it cannot process if the recovery strategy, the setting {@code skip-unreadable} or an
+   * operator tells it to (see {@link RunSkips}).
    */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();
@@ -728,8 +727,8 @@ final class ProjectionRun<O, E> {
    * Returns the offset records that a commit must store to mark the envelopes with the given
    * offsets as processed.
    *
-   * @throws Interrupted if envelopes have arrived out of order, so that the commit could store an
-   *     offset beyond an unprocessed envelope (see {@link #verifyOrder})
+   * @throws Interrupted if a check of the envelope order has found that the commit could lose an
+   *     event (see {@link #verifyOrder})
    */
   List<StoredOffset> offsetsToCommit(List<Object> processed) {
     if (!processed.isEmpty() && !order.tryCommit(processed.get(processed.size() - 1))) {

@@ -45,8 +45,8 @@ final class RunSkips {
 
   /**
    * The skips of stored entries (events or durable states) that could not be deserialized, by the
-   * offset of the entry. Such an entry never becomes an envelope, so its skip is stored with the
-   * first commit whose offset is at or after the entry.
+   * offset of the entry. Such an entry never becomes an envelope, so the commit of any later offset
+   * stores its skip.
    */
   private final Map<Long, SkipRecord> unreadable = new ConcurrentSkipListMap<>();
 
@@ -96,10 +96,8 @@ final class RunSkips {
 
   /**
    * Records that all the given envelopes are skipped, because they cannot be committed separately.
-   * They are normally the parts into which an event adapter has split one event, and a source can
-   * resume only after the last part of an event. If the source has filtered out that last part, the
-   * next point at which the source can resume follows a later event. The envelopes then belong to
-   * several events.
+   * An event adapter may split one event into parts, and a source cannot always resume after a
+   * part. If the source has filtered out the last part, the envelopes may belong to several events.
    *
    * <p>One record is therefore added for each distinct {@link ReceivedEnvelope#reference}, the text
    * that identifies an event in the store's list of skipped envelopes.

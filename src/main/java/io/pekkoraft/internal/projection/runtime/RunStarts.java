@@ -18,11 +18,11 @@ import java.util.stream.Collectors;
  * entity type.
  *
  * <p>A start is an offset in the event store, but it is not the offset at which reading begins. It
- * determines which deleted entities the projection ignores. If an operator deletes a whole entity
- * with {@code delete-entity} or {@code erase} at an offset up to the start, the projection receives
- * none of the entity's events. If the deletion comes after the start, the store keeps the events
- * for a limited time, so that the projection can still process them. The aim is that a projection
- * processes either all or none of an entity's events (see {@link SourceStarts}).
+ * determines which deleted entities the projection ignores. If a whole entity is deleted at an
+ * offset up to the start, the projection receives none of the entity's events. If the deletion
+ * comes after the start, the store keeps the events for a limited time, so that the projection can
+ * still process them. The aim is that a projection processes either all or none of an entity's
+ * events (see {@link SourceStarts}).
  *
  * <p>A <em>build</em> is one pass of a projection over the events, which begins when the projection
  * is created or rebuilt. A start is stored once per build, so usually only the first run of a build
@@ -35,8 +35,8 @@ final class RunStarts {
   private final NodeReaders readers;
 
   /**
-   * The known starts. Each key is the feed of a whole tag or entity type, because all slices of
-   * that feed share one start. Starts can be cached because they never change once they are stored.
+   * The known starts. Each key is a whole feed, because all slices of that feed share one start.
+   * Starts can be cached because they never change once they are stored.
    */
   private final Map<Feed, Long> known = new ConcurrentHashMap<>();
 

@@ -90,8 +90,7 @@ final class SourceOrder {
 
   /**
    * For each tracked query in the source (see {@link #opens}), the offset up to which the query has
-   * emitted all its results. A query is identified by its feeds, that is, by the tags or slice
-   * ranges that it reads.
+   * emitted all its results. A query is identified by its feeds, such as the events of one tag.
    */
   private final Map<List<Feed>, Long> queryPositions = new HashMap<>();
 

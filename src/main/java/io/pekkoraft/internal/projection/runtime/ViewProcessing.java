@@ -304,9 +304,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Runs the backfill page by page, and completes {@code ended} when the backfill has finished or
-     * the {@link ProjectionRun} stops. The method passes one future along instead of chaining
-     * stages, because the chain would grow with the size of the view.
+     * Runs the backfill page by page, and completes {@code ended} when it stops. The method passes
+     * one future along instead of chaining stages, because the chain would grow with the size of
+     * the view.
      */
     CompletionStage<Done> backfill(CompletableFuture<Done> ended) {
       writer

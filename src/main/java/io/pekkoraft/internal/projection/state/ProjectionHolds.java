@@ -36,9 +36,9 @@ public final class ProjectionHolds {
         holds.add(new Hold(name, position.feed(), position.processedTo()));
       }
     }
-    // A rebuild processes all events of the projection again. It has a position for a tag or slice
-    // range only after an instance of the rebuild has started to read that tag or range. Until
-    // then, retain all deleted events of the tag or range.
+    // A rebuild processes all events of the projection again. The store learns the tags and slice
+    // ranges of the rebuild only as its instances start. Until then, assume that they are the same
+    // as before the rebuild, and retain all their deleted events.
     RebuildRules.unreadParts(projection).forEach(feed -> holds.add(new Hold(name, feed, 0)));
   }
 }

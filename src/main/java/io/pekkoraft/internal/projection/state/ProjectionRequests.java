@@ -590,8 +590,8 @@ public final class ProjectionRequests {
    *
    * @param key the key of one instance, or empty to read all instances and offsets. With a key, the
    *     result contains only that instance, its offset, and any offsets of partitions. A projection
-   *     has offsets of partitions if it reads from an external system such as Kafka, and all its
-   *     instances share them
+   *     can have offsets of partitions if it reads from an external system such as Kafka, and all
+   *     its instances share them
    */
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
       implements Read<ProjectionState> {
@@ -654,9 +654,8 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Waits until the served build of a view includes the events that a {@link WaitGoal} describes.
-   * The leader of the event group that stores the view answers the request, and sees only the data
-   * of that group.
+   * Waits until the served build of a view has reached a {@link WaitGoal}. The leader of the event
+   * group that stores the view answers the request, and sees only the data of that group.
    *
    * @param isOnlyGroup true if that event group also stores all events. If false, and the goal is a
    *     {@link WaitGoal.Event}, the caller must already have filled in the offset and the tags of
@@ -664,8 +663,7 @@ public final class ProjectionRequests {
    * @param entries the view's backlog in all event groups, which the leader cannot search itself if
    *     there are several groups. Each element names a source that has unprocessed events or
    *     durable states, and the offset up to which the view must process that source to reach the
-   *     goal. The list is empty unless the caller has just searched the groups, which it does when
-   *     a {@link WaitReply} leaves the decision to it
+   *     goal. The list is empty unless the caller has just searched the groups
    * @param holdMillis the maximum time for which the leader holds the request. After that time, the
    *     leader replies with the reason why the goal has not been reached
    */
@@ -740,10 +738,10 @@ public final class ProjectionRequests {
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
    * an offset that normally marks the current point in the store's order of writes. The build
-   * ignores every entity that an operator has deleted, or erased (also removed from the nodes'
-   * files), before that point, so the missing events of such an entity do not count as a gap (see
-   * {@link SourceStarts}). The request does nothing if that tag or entity type already has a start,
-   * if the build has already read from it, or if the build has been discarded.
+   * ignores every entity that was deleted, or erased (also removed from the nodes' files), before
+   * that point, so the missing events of such an entity do not count as a gap (see {@link
+   * SourceStarts}). The request does nothing if that tag or entity type already has a start, if the
+   * build has already read from it, or if the build has been discarded.
    *
    * <p>Two tags can have different starts. If an entity has events under both tags and was deleted
    * between the two starts, the build receives only some of its events, which is a gap. Before it
@@ -782,17 +780,16 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Records an operator's advance consent to a gap that a build may turn out to have, or converts
-   * that consent into an accepted gap. The build number has the same meaning as in {@link
-   * RecordGap}.
+   * Records the advance consent to a gap that a build may turn out to have, or converts that
+   * consent into an accepted gap. The build number has the same meaning as in {@link RecordGap}.
    */
   public record ChangeConsent(String name, @JsonProperty("generation") long buildNumber, Step step)
       implements Write<Done> {
     public enum Step {
       /**
-       * Records the consent. This step is used when an operator forces a rebuild and no gap is
-       * known. A gap may still be found later, because the store learns the sources of the rebuild
-       * only as its instances start.
+       * Records the consent. This step is used when a rebuild is forced and no gap is known. A gap
+       * may still be found later, because the store learns the sources of the rebuild only as its
+       * instances start.
        */
       GIVE,
       /**

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  *     started in this build
  * @param skips the summary of the envelopes that the build has skipped, that is, passed without
  *     processing them
- * @param gap the information about deleted events that were physically removed before the build had
- *     read them
+ * @param gap the information about events that the build has missed, for example deleted events
+ *     that were physically removed before the build had read them
  * @param formerSources the tags and entity types that the previous build read. They tell the store
  *     what this build has to read, even before its instances have started. They are recorded only
  *     if this build became the served build before any of its instances had started to read. For
@@ -72,11 +72,11 @@ public record ProjectionState(
    * @param buildNumber the number of the build. It is part of the stored keys of the build's
    *     offsets and rows, so increasing it discards all of them at once
    * @param pause the latest request to pause or resume all instances
-   * @param clearedIn the number of the latest build that readers saw while it was still empty. The
-   *     number changes when the projection is cleared, which means that an empty build replaces the
-   *     served build at once. For example, dropping (deleting) a projection clears it. A query that
-   *     reads a view page by page fails if this number changes between two pages. The switch to a
-   *     rebuild does not change the number, so the query can continue across that switch
+   * @param clearedIn the number of the latest build that was served from its start. The number
+   *     changes when the projection is cleared, which means that an empty build replaces the served
+   *     build at once. For example, dropping (deleting) a projection clears it. A query that reads
+   *     a view page by page fails if this number changes between two pages. The switch to a rebuild
+   *     does not change the number, so the query can continue across that switch
    */
   public record Header(
       @JsonProperty("generation") long buildNumber,
@@ -161,8 +161,8 @@ public record ProjectionState(
    *
    * @param buildNumber the number of the build that the rebuild fills
    * @param thaws the number of times that this rebuild has returned from {@link Phase#SWITCHING} to
-   *     {@link Phase#FILLING}, because it did not catch up in time. A request to switch includes
-   *     this number, so that the store can ignore a delayed request from an abandoned attempt
+   *     {@link Phase#FILLING}. A request to switch includes this number, so that the store can
+   *     ignore a delayed request from an abandoned attempt
    */
   public record Rebuild(@JsonProperty("generation") long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
@@ -191,8 +191,8 @@ public record ProjectionState(
     CREATED,
     REBUILT,
     /**
-     * The projection was imported by version 0.3.0 from an export in which its source events had
-     * been edited. The projection cannot run until it is rebuilt.
+     * The projection was imported by version 0.3.0 from an export in which the events or durable
+     * states of its source had been edited. The projection cannot run until it is rebuilt.
      */
     OUTDATED
   }

@@ -25,8 +25,8 @@ public final class RebuildRules {
   private RebuildRules() {}
 
   /**
-   * Returns what the rebuild is waiting for, apart from catching up, or empty if nothing else
-   * prevents the switch. The text does not name any tag, because it is also shown to callers of the
+   * Returns what the rebuild is waiting for, apart from catching up, or empty if this method finds
+   * no such obstacle. The text does not name any tag, because it is also shown to callers of the
    * admin HTTP API who have not authenticated with the admin token.
    *
    * @param served the state of the served build. A rebuild must be in progress
@@ -97,8 +97,8 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns true if the build reads an external source. Such a build has an offset that did not
-   * come from a query of this store, such as the offset of a Kafka partition.
+   * Returns true if the build has an offset that did not come from a query of this store, such as
+   * the offset of a Kafka partition.
    */
   public static boolean hasForeignSource(ProjectionState state) {
     return state.offsets().stream()

@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A summary of the envelopes that a projection has skipped (left unprocessed) since the projection
- * was created or rebuilt. The summary also holds the operators' pending requests to skip an
- * envelope. The event store adds a {@link SkipRecord} to a list for each skip. Once the list has
- * reached its size limit, further skips are only counted.
+ * A summary of the {@link SkipRecord}s of a projection since the projection was created or rebuilt.
+ * A record normally refers to an envelope that the projection has skipped (left unprocessed). The
+ * summary also holds the operators' pending requests to skip an envelope. The event store keeps the
+ * records in a list. Once the list has reached its size limit, further records are only counted.
  *
- * @param count the total number of skips
- * @param listed the number of skips that are stored in the list
+ * @param count the total number of records
+ * @param listed the number of records that are stored in the list
  * @param listedBytes the total size of the records in the list
  * @param isMoved true if the projection has a view (a read model in the event store) and the
  *     projection's offset was moved. An offset is moved when it is set manually, or when the

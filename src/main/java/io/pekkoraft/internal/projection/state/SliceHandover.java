@@ -85,10 +85,10 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns the state in which an instance is marked as given up, which means that an operator has
-   * declared with {@code ctl retire} that the instance no longer runs. The instance's offset
-   * receives a new revision. If the instance is in fact running, the store therefore rejects its
-   * next commit. The instance then restarts and registers again, which removes the mark.
+   * Returns the state in which an instance is marked as given up, which means that the instance has
+   * been declared to no longer run, for example with {@code ctl retire}. The instance's offset
+   * receives a new revision. If the instance is in fact running, that revision ends its run. The
+   * instance then restarts and registers again, which removes the mark.
    */
   public static ProjectionState giveUp(ProjectionState state, Instance instance) {
     return new SliceHandover(state, instance, instance.sources(), 0)
@@ -176,8 +176,8 @@ public final class SliceHandover {
     // are processed, so the new slices start at 0. If the entity type is new to the instance, the
     // new slices start at the instance's offset. A new instance thus respects an initial offset
     // that the application has set. An existing instance thus skips the added type's events up to
-    // its offset. GapDetector.admit has already looked for such events. If there are any, it
-    // normally rejects the added type, unless the application or an operator accepts their loss.
+    // its offset. If there are such events, GapDetector.admit normally rejects the added type,
+    // unless the application or an operator accepts their loss.
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }
@@ -262,8 +262,8 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns the state with the given instance and a new revision of its offset. The new revision
-   * makes the store reject further commits of the instance's current run.
+   * Returns the state with the given instance and a new revision of its offset, so that the
+   * instance's current run must end.
    */
   private ProjectionState fenced(Instance instance, Optional<Payload> offset) {
     var next = state.offsetOf(instance.key()).next(RUN, offset);

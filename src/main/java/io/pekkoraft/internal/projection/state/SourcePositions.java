@@ -75,9 +75,9 @@ public final class SourcePositions {
       }
     }
     Feed.without(types, owned).forEach(feed -> positions.add(uncovered(feed, 0)));
-    // Keep a position for the slices of an instance that an operator has retired with `ctl retire`,
-    // as long as the projection reads other slices of the same entity type. The position has no
-    // instance, which shows that nobody processes these slices.
+    // Keep a position for the slices of an instance that has been retired, for example with `ctl
+    // retire`, as long as the projection reads other slices of the same entity type. The position
+    // has no instance, which shows that nobody processes these slices.
     var givenUp = ofGivenUp(state);
     givenUp.stream()
         .filter(it -> types.contains(it.feed().inAllSlices()))
@@ -106,8 +106,7 @@ public final class SourcePositions {
   /**
    * Returns true if the feed may contain, or may have contained, entries of the entity with the
    * given persistence id. The result is true for the feed of every tag in the entity's namespace
-   * (tenant). Callers ask about entities with deleted events, and the store may no longer know
-   * which tags those events had.
+   * (tenant), because the store may no longer know which tags a deleted event had.
    */
   public static boolean mayHaveEntity(Feed feed, String id) {
     return Namespace.of(feed.name()).contains(id)

@@ -10,9 +10,9 @@ import java.util.stream.Stream;
 
 /**
  * Decides which removed entities a build of a projection ignores. A <em>build</em> is one pass of a
- * projection over the events in the event store (this library's replicated journal), with the
- * offsets and rows that the projection stores. A build begins when the projection is created or
- * when a rebuild starts. A projection runs as one or more instances, which divide the events among
+ * projection over its input, with the offsets and rows that the projection keeps in the event store
+ * (this library's replicated journal). A build begins when the projection is created or when a
+ * rebuild starts. A projection runs as one or more instances, which divide that input among
  * themselves.
  *
  * <p>An entity is <em>removed</em> when it is deleted as a whole, either by an operator with the

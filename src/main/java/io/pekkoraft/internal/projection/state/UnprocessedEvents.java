@@ -9,8 +9,8 @@ import java.util.Optional;
  * <p>The stored offset alone does not show this. For example, if the handler fails on the event
  * that closes a customer's account and the event is skipped, the offset has passed the event, but
  * the customer's rows still exist. This matters to a reader that waits until an event is processed,
- * and to the check that an erased entity (one whose data an operator has deleted permanently) has
- * left no rows.
+ * and to the check that an erased entity (one whose data has been deleted permanently) has left no
+ * rows.
  *
  * <p>The build keeps a list of its skipped events, which has a limited size. This class covers only
  * the losses that this list does not describe. Callers must also check each record in the list with

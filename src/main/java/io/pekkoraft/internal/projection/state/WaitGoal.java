@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The events that a view (a read model in the event store) must have processed before a waiting
+ * Describes what a view (a read model in the event store) must have processed before a waiting
  * reader may continue. The goal is either one event of an entity ({@link Event}) or all writes that
  * were acknowledged when the wait started ({@link Current}).
  *

@@ -66,7 +66,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    *
    * @param isFromScratch true if the build may ignore entities that were removed earlier. See
    *     {@link SourceStarts#isFromScratch}
-   * @param acceptsGap true if the application accepts that swept events are missing
+   * @param acceptsGap true if the application accepts that events are missing
    */
   public record Beginning(boolean isFromScratch, boolean acceptsGap) {}
 
@@ -146,8 +146,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns the offset up to which the build ignores removed entities in a tag or entity type.
-   * {@link SourceStarts} calls this the <em>start offset</em> of the source, although reading does
+   * Returns the offset up to which the build ignores removed entities in a tag or entity type. This
+   * is the <em>start offset</em> of the source (see {@link SourceStarts}), although reading does
    * not begin there. The store must already have recorded the tag or entity type as a source.
    *
    * <p>If no instance has stored the start offset yet, this method stores it. A build from scratch
@@ -256,8 +256,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             && !state.skips().isMoved()
             && !instance.sources().isEmpty();
     var start = isAdded ? OptionalLong.of(0) : SourcePositions.numberOf(state.offsetOf(key));
-    // Skip the check if the stored offset is not a Sequence, for example if it is a timestamp. Only
-    // the query can determine at which event such an offset starts.
+    // An empty `start` means that the stored offset is not a Sequence, but for example a timestamp.
+    // Skip the check then, because only the query can determine at which event such an offset
+    // starts.
     if (start.isEmpty()) {
       return completedStage(Optional.empty());
     }

@@ -26,8 +26,8 @@ final class QueryBounds {
   private final ViewQuery.Parts<?> query;
 
   /**
-   * True if the query is by key and the table's keys are plain strings. Unlike a part of a compound
-   * key, such a key is stored without a terminator.
+   * True if the query is by key and the table's keys are plain strings. Such a key is stored
+   * without a terminator.
    */
   private final boolean isPlainText;
 

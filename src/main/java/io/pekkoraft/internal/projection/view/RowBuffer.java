@@ -170,8 +170,8 @@ final class RowBuffer {
 
   /**
    * Returns the failure of the first step, or empty if that step has not failed. After such a
-   * failure, the transaction contains only the reads of that step. The event store still validates
-   * these reads, so that a step that has failed on outdated rows is retried.
+   * failure, the transaction contains only the reads of that step. The step is retried if it has
+   * failed on outdated rows.
    */
   Optional<Throwable> failure() {
     return failure;

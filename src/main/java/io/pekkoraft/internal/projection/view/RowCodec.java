@@ -295,8 +295,8 @@ final class RowCodec<R> {
       throw noValidValue(index, key, e);
     }
     for (var indexKey : keys) {
-      // Measure only the value. An index key also contains the id of the index, and one terminator
-      // byte after the id and one after the value.
+      // Measure only the value. An index key also contains the id of the index and terminator
+      // bytes.
       var bytes = indexKey.size() - id.length() - 2;
       requireFit(
           key, "an indexed value", bytes, MAX_KEY_BYTES, " Index only its beginning, or a hash.");

@@ -65,7 +65,7 @@ public record StoredProjection(String name, EventClient client, Duration timeout
    *
    * @param polled the latest state of the projection that the instance has read
    * @return the state after the write, or {@code polled} if no write was needed or a request
-   *     failed. A failure is not reported, so that the instance still acts on operator commands in
+   *     failed. A failure is not reported, so that the instance still acts on the commands in
    *     {@code polled}, such as a pause. The instance retries at its next poll
    */
   public CompletionStage<ProjectionState> claimSlices(ProjectionState polled, String key) {

@@ -47,11 +47,11 @@ import scala.concurrent.ExecutionContextExecutor;
  * event store). A writer belongs to one <em>run</em> of a projection instance, which lasts from a
  * start of the instance until its next restart.
  *
- * <p>A <em>step</em> is the handler applied to one envelope. The writer combines as many steps as
- * fit into one transaction, which stores the changed rows and the offsets atomically, and commits
- * one transaction at a time. Transactions are optimistic. For example, if two instances increment
- * the same row concurrently, the event store rejects the second commit as a conflict, and that
- * instance's writer runs its steps again on the new value.
+ * <p>A <em>step</em> applies the handler, normally to one envelope. The writer combines as many
+ * steps as fit into one transaction, which stores the changed rows and the offsets atomically, and
+ * commits one transaction at a time. Transactions are optimistic. For example, if two instances
+ * increment the same row concurrently, the event store rejects the second commit as a conflict, and
+ * that instance's writer runs its steps again on the new value.
  *
  * <p>The handler reads from rows that the transaction has loaded into memory. A call of the handler
  * that reads any other row is discarded. The writer then loads the missing rows of many steps

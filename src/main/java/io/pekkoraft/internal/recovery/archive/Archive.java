@@ -37,8 +37,8 @@ import java.util.zip.GZIPInputStream;
  * </pre>
  *
  * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be outdated
- * or incomplete. These objects are therefore never replaced, and they are numbered consecutively so
- * that a reader can find them without a listing.
+ * or incomplete. These objects are therefore never replaced, and they are numbered so that a reader
+ * can find them without a listing.
  *
  * <p>The catalog is encoded as JSON and the segment as CBOR. Both are compressed with gzip, which
  * also provides a checksum for each. The methods block, and throw a {@link BackupException} on

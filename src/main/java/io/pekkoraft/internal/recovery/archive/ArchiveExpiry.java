@@ -63,9 +63,7 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
 
   /**
    * Returns how long the next expiry is overdue according to the wall clock, for a warning in the
-   * archive's status. An expiry can be overdue because ages are measured in {@link ElapsedTime},
-   * which stands still while no node is running. Returns zero if the expiry is not overdue by more
-   * than an hour.
+   * archive's status. Returns zero if the expiry is not overdue by more than an hour.
    */
   static Duration delay(ArchiveCatalog catalog, ArchiveSettings settings, Instant now) {
     return catalog.inventory().bases().stream()

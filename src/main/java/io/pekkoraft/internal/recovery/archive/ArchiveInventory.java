@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * @param scrub the progress of the {@link ArchiveScrub}, which periodically verifies the archive.
  *     Empty before the first scrub pass
  * @param baseRequestedIn the number of the {@link ArchiveGeneration} in which a base backup was
- *     last requested, by an operator or because a restore drill failed, or 0 if there was no
- *     request. Only a backup in a later generation is certain to have started after the request
+ *     last requested, or 0 if there was no request. Only a backup in a later generation is certain
+ *     to have started after the request
  */
 record ArchiveInventory(
     List<BaseBackup> bases,

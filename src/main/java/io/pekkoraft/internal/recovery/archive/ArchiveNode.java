@@ -521,9 +521,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * Sends the operator's override to the nodes repeatedly, until this node sees that the archive
-   * has advanced or the deadline passes. The override is repeated because another node may become
-   * the archiver in the meantime.
+   * Sends the override to the nodes repeatedly, until this node sees that the archive has advanced
+   * or the deadline passes. The override is repeated because another node may become the archiver
+   * in the meantime.
    */
   private CompletionStage<ArchiveStatus> overrideUntil(long deadline) {
     if (!archiver.isRefused()) {

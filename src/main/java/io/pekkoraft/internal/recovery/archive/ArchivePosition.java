@@ -2,9 +2,8 @@ package io.pekkoraft.internal.recovery.archive;
 
 /**
  * A position in the sequence of writes in the archive (the continuous backup), such as the end of a
- * segment or the target of a restore. The offset alone would not identify a position. While the
- * application writes nothing, the offset stays the same, but the segment number and the time
- * advance.
+ * segment or the target of a restore. The offset alone would not identify a position. While nothing
+ * is written, the offset stays the same, but the segment number and the time advance.
  *
  * @param segment the number of the segment (the uploaded object) that contains the position
  * @param offset an offset in the order of all writes to the event store. The writes with offsets up

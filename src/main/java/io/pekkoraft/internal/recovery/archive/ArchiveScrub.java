@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * The <em>scrub</em> periodically verifies the archive (the continuous backup), so that bit rot is
  * found before a restore needs the affected data. It reads the <em>base backups</em>, which are
  * full backups, and the numbered <em>segments</em>, each a stored object that holds a few seconds
- * of writes. The other periodic checks are not enough: the {@link MissingObjectCheck} reads a
- * segment only if its size is suspicious, and a restore drill (a test restore) does not read the
- * older base backups.
+ * of writes. The other periodic checks are not enough: the {@link MissingObjectCheck} relies on
+ * names and sizes to detect damage, and a restore drill (a test restore) does not read the older
+ * base backups.
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments up to the next backup, in the same way as a
@@ -120,10 +120,7 @@ final class ArchiveScrub {
     this.throttle = throttle;
   }
 
-  /**
-   * Returns the interval at which the segments after the newest base backup, which no other object
-   * can replace, are verified.
-   */
+  /** Returns the interval at which the scrub verifies the segments after the newest base backup. */
   static Duration shortPassInterval(ArchiveSettings settings) {
     return Collections.min(List.of(SHORT_PASS_INTERVAL, settings.scrubInterval()));
   }
@@ -276,8 +273,8 @@ final class ArchiveScrub {
       if (!next.equals(Next.END)) {
         return next;
       } else if (!reading.isIntact()) {
-        // Skip the segments after this backup, because the backup is damaged. A restore now reaches
-        // these segments from the previous base backup, so a full pass reads them together with
+        // Skip the segments after this backup, because the backup is damaged. If a restore can
+        // reach these segments from an earlier base backup, a full pass reads them together with
         // that backup. A short pass ends here.
         return endChain();
       } else if (base.isDamaged()) {

@@ -47,8 +47,8 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
   }
 
   /**
-   * Passes the puts and deletes of the writes up to {@code offset} to {@code receiver}, once for
-   * each group that has such writes.
+   * Passes the changes (puts and deletes) up to {@code offset} to {@code receiver}, once for each
+   * group that has such changes.
    *
    * <p>A whole batch that raises its group's highest offset ends with a put that stores the new
    * value. If only a part of a batch is passed, this method adds such a put with the last offset of

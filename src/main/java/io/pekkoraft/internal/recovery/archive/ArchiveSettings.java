@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * The settings of the archive (the continuous backup for point-in-time recovery). They are read
  * from the configuration section {@code pekko-raft.archive}, which reference.conf documents. The
  * exception is {@code scrubInterval}, which comes from {@link InternalLimits} and determines how
- * often the whole archive is read to detect corruption.
+ * often the archive is read to detect corruption.
  */
 public record ArchiveSettings(
     String location,

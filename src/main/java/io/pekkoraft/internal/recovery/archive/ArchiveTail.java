@@ -287,8 +287,7 @@ public final class ArchiveTail implements RestoreSource {
             stored.catalog().format(),
             // For each group, use the segment's position at this offset or the base backup's
             // position, whichever is later. The backup can be ahead even at the same offset,
-            // because a batch that contains only the event store's own bookkeeping does not advance
-            // the offset.
+            // because some batches have no offset.
             ArchiveCut.laterOf(stored.segment().positionsAt(offset), plan.positions()));
     return new ArchivedState(cut, SavedSnapshots.of(machines, plan.base()));
   }

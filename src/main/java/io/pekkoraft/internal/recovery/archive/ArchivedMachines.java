@@ -96,7 +96,8 @@ record ArchivedMachines(Archive archive) {
     if (!offer(sinceBase, isInTime.and(precedesBase.negate()), saved)
         && !saved.offerUnchecked(baseFiles)) {
       // Fall back to sets from before the base backup, because some group has no snapshot in the
-      // later sets or in the backup. That happens if the group was unavailable during the backup.
+      // later sets or in the backup. That can happen if the group was unavailable during the
+      // backup.
       offer(generations, precedesBase, saved);
     }
     return saved;

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 
 /**
- * The state in the archive (the continuous backup) from which a restore or a standby (a copy of the
- * data that follows the archive) creates a new cluster.
+ * The state from which a restore or a standby (a copy of the data that follows the archive, which
+ * is the continuous backup) creates a new cluster.
  *
  * @param cut the state of the event groups, which are the Raft groups of the event store
  * @param snapshots the snapshots of the other Raft groups, which run the application's own state

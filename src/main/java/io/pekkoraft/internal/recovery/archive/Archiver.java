@@ -650,7 +650,7 @@ final class Archiver implements BackgroundJob {
 
   /**
    * Returns a future that is done when the inventory changes requested so far have been either
-   * recorded or dropped. The future fails if a change was dropped.
+   * recorded or dropped.
    */
   CompletableFuture<?> pendingChanges() {
     return request(

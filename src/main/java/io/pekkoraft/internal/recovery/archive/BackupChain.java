@@ -12,7 +12,7 @@ import java.util.Optional;
  * lost, the first chain ends at segment 299. No chain can then restore the data to a point in time
  * within segments 300 to 499.
  *
- * @param first the earliest position that can be restored; see {@link BaseBackup#first}
+ * @param first the earliest position whose time can be restored; see {@link BaseBackup#first}
  * @param last the position before the next gap (a place where writes are missing), or the end of
  *     the archive if no gap follows. It is never before {@code first}
  */

@@ -8,7 +8,7 @@ import java.util.List;
  * without losing any write. A standby is a copy of the data that is kept up to date from the
  * <em>archive</em>, the cluster's continuous backup. Such an attempt is also called a
  * <em>stop</em>. This record is stored in the archive (see {@link ArchivedStops}) and on the disk
- * of each closed node.
+ * of each node that the stop has closed.
  *
  * <p>Version 0.3.0 also started a stop when all nodes shut down. The records that this version
  * wrote have a field {@code isHeld} that distinguishes such a stop from a stop by {@code ctl

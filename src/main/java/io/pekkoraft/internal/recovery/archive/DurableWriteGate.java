@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node closed for writes, even across restarts, for as long as a standby may take over from
- * the cluster. This class controls the node's in-memory {@link WriteGate}, which rejects writes
- * while it is closed.
+ * Keeps a node closed for writes, even across restarts, for as long as a standby may rely on the
+ * node being closed. This class controls the node's in-memory {@link WriteGate}, which rejects
+ * writes while it is closed.
  *
  * <p>A standby is a copy of the data that follows the archive (the continuous backup), and a
  * <em>promotion</em> turns the standby into a new cluster. Before a planned promotion, {@code ctl

@@ -46,9 +46,9 @@ final class LastUpload implements BackgroundJob {
 
   /**
    * Returns a future that completes with true when the archive contains the writes. It completes
-   * with false if the cluster must not write to the archive location, for example because the
-   * location belongs to another cluster (see {@link Archiver#isRefused}). The caller can stop the
-   * job by completing the future.
+   * with false if the archive location is refused, for example because the location belongs to
+   * another cluster (see {@link Archiver#isRefused}). The caller can stop the job by completing the
+   * future.
    */
   CompletableFuture<Boolean> result() {
     return result;
@@ -80,8 +80,8 @@ final class LastUpload implements BackgroundJob {
    * Returns true if the archive, as the given catalog (its table of contents) describes it,
    * contains all writes in {@link #applied} and can restore them.
    *
-   * <p>Batches that contain only the event store's own bookkeeping need not be archived. An upload
-   * round can itself cause such a batch, so a wait for these batches might never end.
+   * <p>Batches that contain only the event store's own bookkeeping need not be archived, because
+   * the upload rounds themselves cause such batches.
    */
   private boolean hasAllWrites(Optional<ArchiveCatalog> end) {
     return end.filter(catalog -> catalog.currentChain().isPresent())

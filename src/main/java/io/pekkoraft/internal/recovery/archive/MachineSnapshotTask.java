@@ -207,9 +207,8 @@ final class MachineSnapshotTask implements BackgroundJob {
   }
 
   /**
-   * Uploads a new set if a group has changed, or if the verification finds that a file is corrupt
-   * or no longer exists. Otherwise, the result is {@code before}. This method runs outside the
-   * job's steps, on another thread, and must not modify the job's fields.
+   * Uploads a new set if one is needed. Otherwise, the result is {@code before}. This method runs
+   * outside the job's steps, on another thread, and must not modify the job's fields.
    */
   private CompletableFuture<StoredSet> storeIfChanged(
       ArchiveGeneration own,

@@ -89,8 +89,8 @@ public final class OperatorNotes {
    * Writes a first note if the archive has no note of this kind yet, even though no command has
    * just run. The node that writes the archive calls this method for erasures. An earlier {@code
    * ctl erase} may have left no note, for example in version 0.3.0, so readers who find no note
-   * must assume that data may have been erased at any time. Once a note exists, they know that no
-   * erasure has happened after the newest note.
+   * must assume that data may have been erased at any time. The first note stands for all such
+   * earlier erasures.
    */
   void addIfNone() {
     if (count() == 0) {

@@ -75,9 +75,9 @@ final class OwnershipCheck {
   private final Supplier<String> newArchiverId;
 
   /**
-   * The newest segment of an unknown archiver, that is, of an archive generation that no responding
-   * node's current process has started. This node watches whether more segments follow that
-   * segment. The field is cleared when this node starts an archive generation.
+   * The newest segment of an unknown archiver, that is, of an archive generation that no node
+   * reports as its own. This node watches whether more segments follow that segment. The field is
+   * cleared when this node starts an archive generation.
    */
   private Optional<SegmentId> watched = Optional.empty();
 

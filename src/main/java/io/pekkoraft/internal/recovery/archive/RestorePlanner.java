@@ -171,8 +171,7 @@ public final class RestorePlanner {
    * <p>The command first waits until the deletions are archived. It then writes a note to the
    * archive (see {@link OperatorNotes}) with the number of the newest segment. The erased data was
    * therefore deleted in that segment or earlier. If {@code time} falls into a later segment, the
-   * data no longer existed at that time, and the result is false. If the note is missing or
-   * corrupt, the result is true.
+   * data no longer existed at that time. If the note is missing or corrupt, the result is true.
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();

@@ -80,8 +80,7 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
 
   /**
    * Returns the position at the end of the newest segment. This does not guarantee that the
-   * position can be restored, because a segment between the newest base backup and that position
-   * may be lost.
+   * position can be restored, because there may be no base backup from which it can be reached.
    */
   ArchiveCut end();
 

@@ -331,8 +331,8 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns true if this node's backlog shows that the batches in the given range contain no
-   * writes, but only the event store's own bookkeeping. This method blocks.
+   * Returns true if this node's backlog shows that no write ends in the given range of batches.
+   * This method blocks.
    *
    * @param from the archive's table of contents. The range starts after the last batch that it
    *     lists for each group

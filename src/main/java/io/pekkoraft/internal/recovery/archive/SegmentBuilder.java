@@ -262,8 +262,7 @@ final class SegmentBuilder {
 
     /**
      * Fetches the next page of batches, starting with the replica at the given index. The replicas
-     * are tried one after the other, because a replica drops its backlog if the backlog exceeds its
-     * size limit.
+     * are tried one after the other, because each of them may have dropped its backlog.
      */
     private CompletableFuture<RetainedBatches.Page> nextPage(int replica) {
       if (replica == survey.backlogs().size()) {

@@ -7,13 +7,13 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * nodes exchange these ids to tell each other the newest segment that they have seen.
  *
  * <p>Ids are ordered by {@code overrides} first and by segment number second, because after an
- * operator has overridden the {@link OwnershipCheck} (the check that the archive belongs to this
- * cluster), the archive may continue from an earlier segment. For example, the bucket is lost at
- * segment 500, and an operator runs {@code ctl claim-archive} to override the check. The new
- * segment 1 must then count as newer than the segment 500 that the nodes remember.
+ * override of the {@link OwnershipCheck} (the check that the archive belongs to this cluster), the
+ * archive may continue from an earlier segment. For example, the bucket is lost at segment 500, and
+ * an operator runs {@code ctl claim-archive} to override the check. The new segment 1 must then
+ * count as newer than the segment 500 that the nodes remember.
  *
- * @param overrides the number of times that an operator has overridden the ownership check; see
- *     {@link ArchiveCatalog#overrides}
+ * @param overrides the number of times that the ownership check has been overridden; see {@link
+ *     ArchiveCatalog#overrides}
  * @param segment the number of the segment within the whole archive, starting at 1
  * @param generation the archive generation that contains the segment. An archive generation is a
  *     period in which a single node writes to the archive

@@ -98,8 +98,8 @@ final class ShutdownUpload implements BackgroundJob {
     if (nodes.whyNoMajority(present).isPresent() || isAny(present, Progress.RUNNING)) {
       return completedFuture(true);
     }
-    // Keep waiting while the application on any node is still stopping, because it may still write.
-    // Only the first node requests the upload, and the other nodes wait for it.
+    // Keep waiting while the application on one of these nodes is still stopping, because it may
+    // still write. Only the first node requests the upload, and the other nodes wait for it.
     if (present.isEmpty()
         || isAny(present, Progress.STOPPING)
         || !nodes.isThisNode(present.get(0))) {

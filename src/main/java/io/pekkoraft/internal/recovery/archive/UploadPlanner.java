@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what the next segment of the backup archive contains, and computes the {@link
  * ArchiveCatalog} (the archive's table of contents) that is stored with it. The {@link Archiver}
- * calls this class in each upload round, and uploads the result.
+ * uploads the result.
  *
  * <p>A segment contains the writes of the event groups (the Raft groups that store the event
  * store's entities) since the previous segment. A restore applies the segments to a base backup (a
@@ -106,8 +106,7 @@ final class UploadPlanner {
    * Fetches the writes that follow the catalog {@code before}. The result fails with:
    *
    * <ul>
-   *   <li>{@link SegmentBuilder.MissingBatch} if no responding replica has the next batch. The
-   *       caller passes this exception to {@link #skipOrThrow};
+   *   <li>{@link SegmentBuilder.MissingBatch}, which the caller passes to {@link #skipOrThrow};
    *   <li>{@link SegmentBuilder.Diverged} if the archive contains batches that this cluster has not
    *       committed;
    *   <li>a {@code BackupException} with the reason {@code REFUSED} if the ids of the groups differ

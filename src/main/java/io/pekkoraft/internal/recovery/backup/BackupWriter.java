@@ -71,8 +71,7 @@ public final class BackupWriter {
    *
    * @param source opens the stream of frames. It is called only after the directory has been found
    *     to be usable
-   * @throws BackupException if the directory already contains data, or if the transfer or a write
-   *     fails
+   * @throws BackupException if the directory already contains data, or if the backup fails
    * @throws CancellationException if the backup is canceled
    */
   public BackupInfo write(Supplier<InputStream> source) {

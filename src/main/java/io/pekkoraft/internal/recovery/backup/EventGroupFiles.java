@@ -201,9 +201,8 @@ final class EventGroupFiles implements AutoCloseable {
         return CompletableFuture.completedFuture(chunk);
       }
       // Report the mismatch to the node that holds the checkpoint. If the file is corrupt there,
-      // that node deletes the checkpoint. If its replica still uses the file, the node also
-      // quarantines the replica (takes it out of service), so that the next attempt reads from
-      // another replica.
+      // that node deletes the checkpoint. The node also stops using a damaged replica, so that the
+      // next attempt reads from another replica.
       return reportMismatch
           .get()
           .handle(

@@ -69,7 +69,7 @@ public final class MachineCopies implements AutoCloseable {
    * Returns the files of a backup that contains only these snapshots and a manifest. The archive
    * (the continuous backup) stores such backups periodically.
    *
-   * @param began the time at which copying started. The snapshots include all commands that were
+   * @param began a time before copying started. The snapshots include all commands that were
    *     committed before this time
    * @param ended the time at which copying finished. The snapshots include no command that was
    *     committed after this time

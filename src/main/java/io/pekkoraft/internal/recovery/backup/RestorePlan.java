@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Determines the layout of a restored cluster. The operator's {@link RestoreTarget} may leave
- * options unset, such as the number of replicas or of event groups (the Raft groups that store the
- * data of Pekko Persistence). This class fills in those options, usually from the backup. It also
- * rejects combinations that cannot work, such as more replicas than data directories. A data
- * directory is where one node stores its data.
+ * Determines the layout of a restored cluster. The {@link RestoreTarget} may leave options unset,
+ * such as the number of replicas or of event groups (the Raft groups that store the data of Pekko
+ * Persistence). This class fills in those options, usually from the backup. It also rejects
+ * combinations that cannot work, such as more replicas than data directories. A data directory is
+ * where one node stores its data.
  */
 public final class RestorePlan {
 

@@ -62,8 +62,8 @@ public final class SavedMachines {
 
   /**
    * Works like {@link #offerIfIntact}, but does not verify the snapshot files. Use this method for
-   * the full backup from which the restore also takes the event store's data, because corruption in
-   * that backup fails the restore anyway.
+   * the full backup from which the restore starts, because corruption in that backup fails the
+   * restore anyway.
    */
   public boolean offerUnchecked(BackupDirectory backup) {
     return offer(backup, (holder, group) -> true);

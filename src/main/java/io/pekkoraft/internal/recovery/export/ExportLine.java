@@ -51,10 +51,10 @@ public sealed interface ExportLine {
   /**
    * The first line of an export. An export is written from a backup of the event store.
    *
-   * <p>An <em>incremental export</em> contains only the writes after a given offset, which is the
-   * value of {@code next} in the previous export. It omits the events above its own {@code next},
-   * so that no event appears in two incremental exports. An export that is not incremental includes
-   * those events.
+   * <p>An <em>incremental export</em> contains only the writes after a given offset, which is
+   * normally the value of {@code next} in the previous export. It omits the events above its own
+   * {@code next}, so that no event appears in two incremental exports. An export that is not
+   * incremental includes those events.
    *
    * @param offset the offset of the last write in the backup
    * @param next the offset after which the next incremental export continues. It is chosen before
@@ -247,11 +247,11 @@ public sealed interface ExportLine {
    * @param sources the tags or slice ranges that the instance reads
    * @param shares the slice ranges that the instance owns, which means that it records how far they
    *     are processed. The instance keeps a range that it has stopped reading until another
-   *     instance takes that range over. Each range has the offset up to which its previous owner
-   *     processed it, or 0. The value is empty if the instance owns exactly the slice ranges in
-   *     {@code sources}, and all these offsets are 0
-   * @param retired true if an operator has declared with {@code ctl retire} that the instance no
-   *     longer runs
+   *     instance takes that range over. Each range has an offset up to which it counts as
+   *     processed, or 0. The value is empty if the instance owns exactly the slice ranges in {@code
+   *     sources}, and all these offsets are 0
+   * @param retired true if it has been declared, for example with {@code ctl retire}, that the
+   *     instance no longer runs
    */
   record Instance(
       String key,
@@ -331,7 +331,7 @@ public sealed interface ExportLine {
       Optional<List<byte[]>> indexKeys)
       implements ExportLine {}
 
-  /** An event that a projection has skipped without processing it; see {@link SkipRecord}. */
+  /** A record of what a projection has skipped without processing it; see {@link SkipRecord}. */
   record Skipped(
       String projection,
       String key,

@@ -13,9 +13,9 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * A location that stores backups or the archive (the continuous backup) as named objects, either in
- * a directory or in an S3 bucket. Each object is written as a whole and becomes visible only when
- * it is complete. The parts of a name are separated by {@code /}.
+ * A location that stores named objects, such as those of backups or of the archive (the continuous
+ * backup), either in a directory or in an S3 bucket. Each object is written as a whole and becomes
+ * visible only when it is complete. The parts of a name are separated by {@code /}.
  *
  * <p>Implementations are thread-safe. The methods block, and throw a {@link BackupException} with
  * the reason {@code FAILED} if the location cannot be accessed. {@code toString} returns the

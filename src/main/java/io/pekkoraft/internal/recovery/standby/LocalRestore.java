@@ -226,9 +226,9 @@ public final class LocalRestore implements BackgroundJob {
    * the state that an interrupted command chose to restore.
    *
    * <p>Both states must have the same event store offset (position in the order of all writes). If
-   * the operator has requested a time, they must also have the same time. Otherwise their times may
-   * differ, because the archive of an idle cluster keeps gaining segments that have a later time
-   * but contain no writes.
+   * a time was requested, they must also have the same time. Otherwise their times may differ,
+   * because the archive of an idle cluster keeps gaining segments that have a later time but
+   * contain no writes.
    *
    * <p>For a restore of the newest point, the snapshots of the groups that run an application's
    * state machine are compared as well, because the commands of those groups do not change the
@@ -270,8 +270,7 @@ public final class LocalRestore implements BackgroundJob {
   /**
    * Runs one round of the restore. After an exception, only {@link #close} may be called.
    *
-   * @throws BackupException if the source is corrupt or a disk fails. If the restored data is kept,
-   *     the message tells the operator to repeat the command
+   * @throws BackupException if the source is corrupt or a disk fails
    */
   @Override
   public Next step() {

@@ -30,10 +30,10 @@ import java.util.stream.IntStream;
  * fixes the archive position (the <em>cut</em>) at which all standby nodes stop, and the id and
  * nodes of the new cluster. The decision also lists any possible data loss.
  *
- * <p>The command and the nodes communicate only through the objects of a {@link
- * StandbyCoordination}. The decision is such an object. Each node also stores a periodic
- * <em>report</em> there, which says what data the node has restored. These objects can be kept in a
- * different directory or bucket than the archive, so that they survive the loss of the archive.
+ * <p>The command and the nodes communicate through the objects of a {@link StandbyCoordination}.
+ * The decision is such an object. Each node also stores a periodic <em>report</em> there, which
+ * says what data the node has restored. These objects can be kept in a different directory or
+ * bucket than the archive, so that they survive the loss of the archive.
  *
  * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
  * continues to acknowledge writes. For a planned failover, an operator therefore first
@@ -147,8 +147,7 @@ public final class Promotion {
      */
     FENCING,
     /**
-     * Freezes the standby nodes, which tells them to pause until there is a decision, and then
-     * finds the end of the archive. Because the freeze comes first, no node can be beyond that end.
+     * Freezes the standby nodes, which tells them to pause, and then finds the end of the archive.
      */
     FREEZING,
     /**
@@ -332,7 +331,7 @@ public final class Promotion {
       write.run();
     } catch (BackupException e) {
       // Ignore the failure, because the write may have succeeded nevertheless. If it has not, the
-      // decision contains a warning that the former cluster is not shut out.
+      // decision contains a warning.
     }
     claim = ifReadable(() -> stops.claimOf(plan.id())).flatMap(it -> it);
   }
@@ -491,10 +490,9 @@ public final class Promotion {
    * adds the reason to {@code losses} and returns empty.
    *
    * <p>Once this command has fenced the cluster at a final segment, this method returns that
-   * segment even if the archive has since marked it as invalid. The mark appears if an operator
-   * runs {@code ctl open} without {@code --force} after the fencing. No write can follow the
-   * segment in that case, because each node of the former cluster finds the fencing object and
-   * keeps rejecting writes.
+   * segment even if the archive has since marked it as invalid. The mark can come from a {@code ctl
+   * open} that was too late to prevent the fencing. No write can follow the segment in that case,
+   * because each node of the former cluster finds the fencing object and keeps rejecting writes.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {

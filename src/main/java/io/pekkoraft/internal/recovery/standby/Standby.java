@@ -594,8 +594,7 @@ public final class Standby implements BackgroundJob {
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
       // This call throws an IllegalStateException, which is not caught here, if the archive now
-      // belongs to another cluster. In that case, the decision is left over from an earlier standby
-      // that used the same location.
+      // belongs to another cluster.
       refresh();
     } catch (BackupException e) {
       // Ignore the failure, because the former cluster's archive may have been deleted since the

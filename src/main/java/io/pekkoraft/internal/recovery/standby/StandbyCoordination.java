@@ -138,8 +138,8 @@ public record StandbyCoordination(ObjectStore store) {
    *     erase} last removed deleted data from the former cluster's files. Before a node finishes,
    *     it must remove the data that was deleted up to that segment from its own files too. The
    *     value {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
-   *     removed. Empty for a restore and for a promotion with {@code losses}, after which the
-   *     operator is asked to run {@code ctl erase} again instead
+   *     removed. Empty for a restore and for a promotion that was decided with {@code losses},
+   *     after which the operator is asked to run {@code ctl erase} again instead
    */
   public record Decision(
       ArchivedState state,
@@ -164,8 +164,8 @@ public record StandbyCoordination(ObjectStore store) {
 
     /**
      * Rejects a restore that is resumed long after this decision was made. The first fencing tokens
-     * (of the library's locks) and the first event store offsets of the new cluster are derived
-     * from the time of the decision, and another cluster may have used higher values since then.
+     * and the first event store offsets of the new cluster are derived from the time of the
+     * decision, and another cluster may have used higher values since then.
      *
      * <p>Call this method only while no directory has been finished. After that, the restore must
      * be completed with the same decision, because all other directories must agree with the

@@ -85,9 +85,9 @@ final class StandbyData implements AutoCloseable {
    * @param cut the cut up to which the databases durably contain all writes
    * @param written the cut beyond which the databases contain no write
    * @param erasedAt a segment number. The databases' files contain no data that the former cluster
-   *     erased (removed from its own files with {@code ctl erase}) before it archived that segment.
-   *     The number starts as the segment at which the base backup was taken, and {@link
-   *     StandbyData#onRewritten} advances it
+   *     erased (removed from its own files) before it archived that segment. The number starts as
+   *     the segment at which the base backup was taken, and {@link StandbyData#onRewritten}
+   *     advances it
    */
   private record Note(
       Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
@@ -162,7 +162,7 @@ final class StandbyData implements AutoCloseable {
     return note.groups();
   }
 
-  /** Returns the archive folder of the base backup from which this data was loaded. */
+  /** Returns the folder of the base backup from which this data was loaded. */
   String base() {
     return note.base();
   }

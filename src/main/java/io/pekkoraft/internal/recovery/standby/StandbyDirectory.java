@@ -28,10 +28,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the files in one data directory into which the archive (a cluster's continuous backup) is
- * restored for a new cluster. An ordinary <em>restore</em> stops at a fixed point in the archive. A
- * <em>standby</em> keeps applying new writes from the archive, until a <em>promotion</em> turns it
- * into the new cluster. The class {@link Standby} performs both kinds of work. The
+ * Manages the files in one data directory into which a backup or the archive (a cluster's
+ * continuous backup) is restored for a new cluster. An ordinary <em>restore</em> stops at a fixed
+ * point. A <em>standby</em> keeps applying new writes from the archive, until a <em>promotion</em>
+ * turns it into the new cluster. The class {@link Standby} performs both kinds of work. The
  * <em>decision</em> of a promotion or restore fixes the data and the ids with which the new cluster
  * starts.
  *
@@ -108,8 +108,8 @@ final class StandbyDirectory implements AutoCloseable {
    * The durable state of an unfinished directory.
    *
    * @param id the id of the data directory. A directory that has been emptied generates a new id
-   * @param snapshots the snapshots of the application's groups that have been copied from the
-   *     archive, if any
+   * @param snapshots the snapshots of the application's groups that have been copied to this
+   *     directory, if any
    * @param snapshotsIn the name of the subdirectory that contains the local copies of the snapshots
    * @param token a random value that is generated just before the first call of {@link #prepare},
    *     and is empty until then. An earlier copy of the directory, such as a disk snapshot, has the
@@ -247,12 +247,12 @@ final class StandbyDirectory implements AutoCloseable {
       if (mark.isEmpty()) {
         return noteIn(path).read().flatMap(Note::run);
       } else if (Files.isDirectory(coordinationIn(path)) && coordination.plan().isPresent()) {
-        // A crash interrupted the final cleanup. Repeating the same command completes it.
+        // The final cleanup was interrupted. Repeating the same command completes it.
         return mark;
       }
-      // The directory is finished, and the plan (the description of what to restore) has already
-      // been deleted from coordination/, so no command can resume that restore. Delete any leftover
-      // temporary files, because they would prevent the node from starting.
+      // The directory is finished, and coordination/ has no plan (the description of what to
+      // restore), so no command can resume that restore. Delete any leftover temporary files,
+      // because they would prevent the node from starting.
       deleteStaged(path);
       throw new BackupException(BackupException.Reason.REFUSED, "[" + path + "] " + RESTORED);
     } catch (IOException e) {

@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example
- * because the node is configured with the wrong number of event groups. All requests then fail with
- * the reason.
+ * because the node is configured with the wrong number of event groups. Later requests then fail
+ * with the reason.
  */
 public final class EventRouter implements EventClient {
   /**

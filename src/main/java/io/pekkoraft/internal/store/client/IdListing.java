@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 
 /**
  * Lists the persistence ids of all event groups (the Raft groups that each store a share of the
- * entities) page by page, for the paged id queries and for operator tools. The ids are in the order
- * that {@link ListIds} defines: first by slice, and then by their UTF-8 bytes.
+ * entities) page by page. The ids are in the order that {@link ListIds} defines: first by slice,
+ * and then by their UTF-8 bytes.
  */
 public final class IdListing {
   private static final int MAX_IDS_PER_REQUEST = 1000;

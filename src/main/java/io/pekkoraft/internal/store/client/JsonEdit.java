@@ -10,8 +10,7 @@ import java.math.RoundingMode;
 import java.util.Base64;
 
 /**
- * Converts JSON that an operator has edited back into the Jackson tree of a stored payload. This is
- * used when an operator replaces the payload of an event.
+ * Converts JSON that an operator has edited back into the Jackson tree of a stored payload.
  *
  * <p>JSON carries less information than the payload. It shows the double 2.5 in the same way as the
  * decimal 2.5, and it shows bytes as a string. In addition, the operator may edit the JSON with the

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ListFormat {
   /**
-   * The first byte of a list and of a part of a reply. {@link MultipartCall}, which splits a
-   * message that is too large for the transport, starts its own messages with a different byte.
+   * The first byte of a list and of a part of a reply. {@link MultipartCall}, which splits a large
+   * message, starts its own messages with a different byte.
    */
   private static final int MARK = 1;
 

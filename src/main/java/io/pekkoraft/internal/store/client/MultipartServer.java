@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A large call is admitted as long as any of that memory is free, even if the call needs more
  * than is left, so that smaller calls cannot starve a larger call. The memory in use can therefore
- * exceed the limit, and no further large call is admitted until it is below the limit again. This
- * class is thread-safe.
+ * exceed the limit. This class is thread-safe.
  */
 final class MultipartServer {
   /**

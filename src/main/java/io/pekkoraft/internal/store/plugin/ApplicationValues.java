@@ -12,10 +12,7 @@ import java.util.function.Consumer;
  * on which the application's callbacks may run. {@link PluginStore} implements this interface.
  */
 public interface ApplicationValues {
-  /**
-   * Serializes a value, checks that it can be deserialized, and passes the deserialized copy to
-   * {@code onReadBack}. See {@link PayloadCodec#encodeAsync(Object, Consumer)}.
-   */
+  /** Serializes a value. See {@link PayloadCodec#encodeAsync(Object, Consumer)}. */
   CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack);
 
   /** Deserializes a payload. See {@link PayloadCodec#decodeAsync}. */

@@ -37,8 +37,8 @@ public final class PluginSections {
 
   /**
    * A setting that determines the namespace of a section, together with the place in the
-   * configuration where it is written. If two sections have equal statements, they have inherited
-   * the value from the same line.
+   * configuration where it is written. A section that inherits this setting from another section
+   * has the same value, from the same line.
    */
   private record Statement(String pluginClass, String value, ConfigOrigin origin) {}
 
@@ -74,9 +74,9 @@ public final class PluginSections {
   /**
    * Returns true if an identical section exists at a suffix of {@code path}, such as {@code
    * journal} for the path {@code shop.journal}. This happens after {@code
-   * getConfig("shop").withFallback(all)}, which leaves each section in the configuration both with
-   * and without the prefix {@code shop}. The section with the longer path is then skipped at
-   * startup, but it is still checked if a plugin is started under that path.
+   * getConfig("shop").withFallback(all)}, which leaves each section of {@code shop} in the
+   * configuration both with and without that prefix. The section with the longer path is then
+   * skipped at startup, but it is still checked if a plugin is started under that path.
    */
   private boolean isLifted(String path, ConfigObject section) {
     var keys = ConfigUtil.splitPath(path);

@@ -74,8 +74,8 @@ public final class PluginServices implements Extension {
   }
 
   /**
-   * Returns the readers of the queries that are running on this node, for status reports. If this
-   * extension has not been started, the method returns an empty list and does not start it.
+   * Returns the running readers that this node lists in its status reports. If this extension has
+   * not been started, the method returns an empty list and does not start it.
    */
   public static List<FeedReader> runningReaders(ActorSystem<?> system) {
     var started = system.hasExtension(ID) ? get(system).readers : null;

@@ -200,8 +200,8 @@ public final class PluginStore implements ApplicationValues {
   }
 
   /**
-   * Returns the plugin's {@code replay-dispatcher}, which runs the deserialization during a
-   * recovery, and the application's callbacks.
+   * Returns the plugin's {@code replay-dispatcher}, which is used for deserialization and for the
+   * application's callbacks.
    */
   public Executor executor() {
     return executor;

@@ -32,8 +32,8 @@ public final class ReliableDeliveryCheck {
   private ReliableDeliveryCheck() {}
 
   /**
-   * Checks that each durable queue makes only one attempt, and that its request timeout is shorter
-   * than {@code writeTimeout}.
+   * Checks that the sharding and work-pulling producers make only one attempt, and that their
+   * request timeout is shorter than {@code writeTimeout}.
    *
    * @param writeTimeout the time after which the journal fails a write, although the write may
    *     still be stored

@@ -132,9 +132,9 @@ final class FeedCursor {
     this.changedTo = group.lastOffset();
     // A deposed writer may return events that have since been deleted. That is normally harmless
     // for a projection, because projections also receive deleted events. But a new projection must
-    // ignore the entities that an operator had deleted as a whole up to the offset removedTo (0 if
-    // it ignores none). A deposed writer may not know of those deletions, so a query that starts
-    // below removedTo must not read from such a writer.
+    // ignore the entities that had been deleted as a whole up to the offset removedTo (0 if it
+    // ignores none). A deposed writer may not know of those deletions, so a query that starts below
+    // removedTo must not read from such a writer.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -363,10 +363,9 @@ final class FeedCursor {
    * of the reply to the watch.
    *
    * <p>The requested page starts at {@code after} and not at {@link #readTo}, because the cursor's
-   * own fetch of the earlier entries may still be in flight. The group rejects the request if it
-   * has lost the write at {@code after}, for example in a restore from a backup. If the group still
-   * has that write, it also has all earlier writes, so the request need not include {@link
-   * #lastDelivered}.
+   * own fetch of the earlier entries may still be in flight. The group sends no page if it has lost
+   * the write at {@code after}, for example in a restore from a backup. If the group still has that
+   * write, it also has all earlier writes, so the request need not include {@link #lastDelivered}.
    */
   FeedSubscription subscriptionAfter(long after) {
     // Request only half of maxPageBytes, so that the whole reply stays at about maxPageBytes. The

@@ -31,7 +31,7 @@ public record FeedQuery(
   /**
    * The maximum number of feeds in one query. The number is limited because each feed needs a
    * cursor in each event group (a Raft group that stores a share of the entities), and because a
-   * projection that runs the query stores a record for each feed.
+   * projection that runs the query records each feed.
    */
   public static final int MAX_FEEDS = 64;
 

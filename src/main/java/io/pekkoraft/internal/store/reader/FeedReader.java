@@ -106,9 +106,10 @@ public final class FeedReader {
 
   /**
    * For each feed, the store's last offset at the time when the projection first started to read
-   * the feed. If an operator had deleted a whole entity by then, the reader omits the entity's
-   * events. Deleted events disappear from the database only gradually, so the projection could
-   * otherwise receive the entity's last events without its first ones.
+   * the feed, or 0 if the projection ignores no entity. If a whole entity had been removed by then,
+   * for example with the command {@code erase}, the reader omits the entity's events. Deleted
+   * events disappear from the database only gradually, so the projection could otherwise receive
+   * the entity's last events without its first ones.
    *
    * <p>The map is empty unless the reader belongs to a projection. See {@link
    * NodeReaders#openForProjection}.
@@ -167,9 +168,9 @@ public final class FeedReader {
    * block.
    *
    * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the query
-   * resumes from, or has delivered, an offset that this store does not know, for example because a
-   * restore from a backup has discarded that write. An offset that a migration imported from
-   * another journal is not checked.
+   * resumes from, or has delivered, an offset that is not part of this store's history, for example
+   * because a restore from a backup has discarded that write. An offset that a migration imported
+   * from another journal is not checked.
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();
@@ -255,9 +256,10 @@ public final class FeedReader {
       }
     }
     // Validate the offset that the consumer has seen. The fetch covers an empty range, so it
-    // returns no entries, but it fails if the group that should have assigned the offset has no
-    // record of it, for example after a restore from a backup. An offset that was imported from
-    // another journal cannot be validated in this way, because no group has assigned it.
+    // returns no entries, but it fails if the group that should have assigned the offset finds that
+    // the offset is not part of its history, for example after a restore from a backup. An offset
+    // that was imported from another journal cannot be validated in this way, because no group has
+    // assigned it.
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
@@ -441,8 +443,8 @@ public final class FeedReader {
 
   /**
    * Handles a failed request. A live reader keeps retrying during an outage of any length, because
-   * failing would restart its projection, and a restarted projection may apply an event twice. In
-   * all other cases, the reader fails.
+   * failing could restart a projection, which may then apply an event twice. In all other cases,
+   * the reader fails.
    */
   void failed(Throwable cause) {
     if (query.isLive() && isOutage(cause)) {

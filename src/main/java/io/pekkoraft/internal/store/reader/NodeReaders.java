@@ -115,17 +115,16 @@ public final class NodeReaders {
   }
 
   /**
-   * Opens a reader for a projection. Unlike an ordinary reader, it also delivers deleted events
-   * that the store has retained because a projection has not processed them yet.
+   * Opens a reader that, unlike an ordinary reader, also delivers deleted events that the store has
+   * retained because a projection has not processed them yet.
    *
    * <p>If deleted events were physically removed from the store before the reader read them, the
    * reader has found a <em>gap</em>.
    *
-   * @param removedTo lets the projection ignore the entities that an operator deleted before the
-   *     projection first read a feed (such as one tag). It maps each feed to the store's last
-   *     offset at that time. If an operator deleted a whole entity at or before this offset, the
-   *     reader omits the entity's events, and reports no gap for them. No entity is ignored in a
-   *     feed that is not in the map
+   * @param removedTo lets a projection ignore deleted entities. It maps each feed (such as one tag)
+   *     to an offset. If a whole entity was deleted at or before this offset, the reader omits the
+   *     entity's events, and reports no gap for them. No entity is ignored in a feed that is not in
+   *     the map
    * @param onGap called when the reader finds a gap. The reader delivers no further entry until the
    *     returned stage completes, and fails if the stage fails. The callback must not block
    */

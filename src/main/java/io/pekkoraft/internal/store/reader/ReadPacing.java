@@ -14,7 +14,7 @@ import org.apache.pekko.stream.Attributes;
  */
 public interface ReadPacing extends Attributes.Attribute {
   /**
-   * Called when the store has notified the query of new writes, to ask whether the query should
+   * Called when the store has notified the node of new writes, to ask whether the query should
    * pause. The pause delays only later writes: the query still delivers the events of this
    * notification and all earlier events. This method must not block.
    *

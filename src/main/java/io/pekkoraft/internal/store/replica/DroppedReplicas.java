@@ -71,8 +71,7 @@ public final class DroppedReplicas {
    * Durably creates a marker file. Called before a replica discards or quarantines a database, and
    * before it starts a copy from another node.
    *
-   * @param inherited the pending erasure that is recorded in the database being discarded or
-   *     copied, if any
+   * @param inherited the pending erasure that is recorded in that database or copy, if any
    * @param mayHaveMissedDeletions true if the database may contain data that its group has deleted
    *     without this replica applying the deletion. See {@link PendingErasure#hasDroppedReplica}
    */

@@ -8,8 +8,8 @@ import java.time.Duration;
  * was deleted some time ago.
  *
  * <p>The bytes of deleted data must be erased from the node's files within a deadline that counts
- * from the deletion. Deleted events may be retained until a projection has processed them, however,
- * so that their keys are removed only by a later batch. To pass on the age of the original
+ * from the deletion. However, the keys of deleted events may be removed only by a later batch, for
+ * example because a projection has not processed the events yet. To pass on the age of the original
  * deletion, that batch also contains a delete of the special key. This delete changes no data,
  * because the special key is never stored. {@link ErasureMark} reads the age from the key, and
  * subtracts it from the time of the batch to obtain the time of the original deletion. The format

@@ -48,9 +48,10 @@ final class ErasureMark {
    * later deletions normally leave it unchanged.
    *
    * <p>A <em>backdated</em> deletion can move the mark to an earlier time. The keys of deleted
-   * events may be kept until a projection has processed the events, but the deadline counts from
-   * the original deletion. The batch that finally removes these keys therefore also deletes a
-   * special key that encodes the age of the original deletion (see {@link EarlierDeletion}).
+   * events may be kept for a while, for example until a projection has processed the events, but
+   * the deadline counts from the original deletion. The batch that finally removes these keys
+   * therefore also deletes a special key that encodes the age of the original deletion (see {@link
+   * EarlierDeletion}).
    */
   void deleting(byte[] key, Mutations batch) {
     var age = EarlierDeletion.ageIn(key);

@@ -68,8 +68,8 @@ public interface ReadHandle {
 
   /**
    * Reserves memory for a large value that is stored in pieces under several keys, before the
-   * caller reads and joins the pieces. A handle that limits the memory of reads throws an exception
-   * if the memory is not available now. The default implementation does nothing.
+   * caller joins the pieces. A handle that limits the memory of reads throws an exception if the
+   * memory is not available now. The default implementation does nothing.
    *
    * @param bytes the size of the whole value
    */

@@ -231,10 +231,9 @@ public final class Replica implements ReplicaStore {
       var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
-        // No copy is being received, but the directory of an earlier copy may still hold the
-        // manifest (the file list) of the checkpoint from which this database was built. Delete
-        // that manifest. The damage may have come from that checkpoint, so the next copy must not
-        // resume from it.
+        // The directory for copies holds no received bytes, but it may still hold the manifest (the
+        // file list) of the checkpoint from which this database was built. Delete that manifest.
+        // The damage may have come from that checkpoint, so the next copy must not resume from it.
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }

@@ -4,12 +4,11 @@ import io.pekkoraft.Command;
 import io.pekkoraft.Query;
 
 /**
- * The requests that the writer of an event group sends to the group's {@link ReplicaStateMachine}.
- * An event group is a Raft group that stores a share of the entities, and its writer is the actor
- * on the leader's node that validates the clients' writes and proposes them as numbered batches of
- * puts and deletes. The response to each request is the group's {@link Fence} after the request.
- * The fence is the state of the state machine, and contains the current epoch and the number of the
- * last accepted batch.
+ * The requests to the {@link ReplicaStateMachine} of an event group. An event group is a Raft group
+ * that stores a share of the entities, and its writer is the actor on the leader's node that
+ * validates the clients' writes and proposes them as numbered batches of puts and deletes. The
+ * response to each request is the group's {@link Fence} after the request. The fence is the state
+ * of the state machine, and contains the current epoch and the number of the last accepted batch.
  */
 public sealed interface ReplicaCommand {
   /**

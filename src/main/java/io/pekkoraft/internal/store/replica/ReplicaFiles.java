@@ -34,8 +34,8 @@ public final class ReplicaFiles {
 
   /**
    * Returns the approximate disk space, in bytes, that the replica's key-value data uses. The
-   * {@link RetainedBatches} are not included. They are recent writes that are kept for the
-   * continuous backup and for nodes that are copying this database.
+   * {@link RetainedBatches} are not included. They are recent writes that are kept for backups and
+   * for nodes that are copying this database.
    */
   public long diskBytes() {
     return inspect(engine -> engine.estimateSize(DATA)).orElse(0L);

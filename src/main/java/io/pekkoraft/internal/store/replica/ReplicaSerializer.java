@@ -15,7 +15,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
  * The Pekko serializer for the {@link ReplicaCommand}s of an event group (a Raft group that stores
- * a share of the entities). The commands are stored in this form in the group's Raft log.
+ * a share of the entities).
  *
  * <p>This class also serializes the {@link Fence}, which is the response to the commands. The fence
  * is the group's in-memory state. It records which writer (an actor on the leader's node) may

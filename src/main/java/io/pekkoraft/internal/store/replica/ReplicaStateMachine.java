@@ -35,8 +35,8 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   private ReplicaBinding data;
 
   /**
-   * Returns the maximum {@link Mutations#size}, in bytes, of a batch that a peer with these
-   * settings accepts as one command.
+   * Returns the maximum {@link Mutations#size}, in bytes, of a batch for a peer with these
+   * settings.
    */
   public static int maxBatchBytes(PeerSettings settings) {
     var limits = settings.proposals();

@@ -43,8 +43,8 @@ public interface ReplicaStore {
 
   /**
    * Returns the reason why the group's writer (the actor that serves requests on the leader's node)
-   * must reject writes that add data, or empty if these writes are allowed. They are rejected while
-   * every possible quorum includes a voter whose disk is nearly full. This method does not block.
+   * must reject writes that add data, or empty if these writes are allowed. There is a reason only
+   * while the disk of a voter is nearly full. This method does not block.
    */
   Optional<String> writeRefusal();
 

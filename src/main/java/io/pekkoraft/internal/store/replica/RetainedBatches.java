@@ -146,10 +146,10 @@ public final class RetainedBatches {
   }
 
   /**
-   * Returns true if a retained batch up to and including {@code batch} contains one of the
-   * application's writes, which is recognized by its {@link Mutations.WriteMarker}. Such a batch
-   * may still hold data that the application has since deleted, so erasing deleted data from the
-   * disk must wait until the batch is no longer retained.
+   * Returns true if a retained batch up to and including {@code batch} contains a write, which is
+   * recognized by its {@link Mutations.WriteMarker}. Such a batch may still hold data that the
+   * application has since deleted, so erasing deleted data from the disk must wait until the batch
+   * is no longer retained.
    */
   static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var writeMarkers = new ArrayList<Mutations.WriteMarker>();

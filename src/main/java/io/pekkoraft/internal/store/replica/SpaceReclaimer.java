@@ -38,9 +38,9 @@ final class SpaceReclaimer {
 
   /**
    * Deletes the {@link Checkpoint}s and {@link RetainedBatches} (data that is kept for backups and
-   * for copies to other nodes) that are no longer needed, and compacts the databases that may
-   * contain deleted keys and have no checkpoint. The compactions are skipped during the pause after
-   * a previous compaction, unless the disk is nearly full. This method is called periodically.
+   * for copies to other nodes) that are no longer needed, and runs the compactions that are due.
+   * The compactions for deleted keys are skipped during the pause after a previous compaction,
+   * unless the disk is nearly full. This method is called periodically.
    */
   void reclaim(Collection<Replica> replicas) {
     forEach(replicas, Replica::deleteUnneeded);

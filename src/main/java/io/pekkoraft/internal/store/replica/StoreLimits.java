@@ -10,9 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A batch is an atomic set of puts and deletes, and is queued until it has been written to the
  * replica's database. A replica retains written batches for two purposes. The archive (the
- * continuous backup) needs them until it has stored them. A node that receives a {@link Checkpoint}
- * (a copy of the database's files) needs them to catch up with the writes made since that
- * checkpoint.
+ * continuous backup) needs them until it has stored them. The receiver of a {@link Checkpoint} (a
+ * copy of the database's files) needs them to catch up with the writes made since that checkpoint.
  *
  * <p>The <em>spare</em> disk space is the free space above the setting {@code min-free-space}. This
  * class is thread-safe.

@@ -93,8 +93,8 @@ final class EmptyRanges {
 
   /**
    * Registers the start of a write, and must be called before each write. Returns true if the write
-   * must report each of its keys to {@link #put}, or false if there are no ranges that the write
-   * could affect.
+   * must report its puts to {@link #put}, or false if there are no ranges that the write could
+   * affect.
    */
   synchronized boolean beginWrite() {
     writesBegun++;
@@ -114,8 +114,8 @@ final class EmptyRanges {
   }
 
   /**
-   * Forgets all ranges. A write whose keys are not reported individually, such as the ingestion of
-   * a table file, must call this method after {@link #beginWrite} and before it adds its keys.
+   * Forgets all ranges. A write whose keys are unknown, such as the ingestion of a table file, must
+   * call this method after {@link #beginWrite} and before it adds its keys.
    */
   synchronized void clear() {
     ranges.clear();

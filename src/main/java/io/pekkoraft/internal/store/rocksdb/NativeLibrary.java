@@ -71,9 +71,9 @@ public final class NativeLibrary {
   }
 
   /**
-   * Returns advice for the operator if loading failed because of the operating system or the
-   * platform, in which case unpacking the library into another directory would not help. Returns
-   * empty for any other failure.
+   * Returns advice for the operator about a failure to load the library. The result is empty unless
+   * the cause lies in the operating system or the platform, in which case unpacking the library
+   * into another directory would not help.
    */
   private static Optional<String> adviceOnSystem(Throwable failure) {
     var message = String.valueOf(failure.getMessage());
@@ -97,9 +97,9 @@ public final class NativeLibrary {
   }
 
   /**
-   * Checks that RocksDB has a supported version and can run on this platform, before the node has
-   * opened any of its stored data. This method loads the native library, because only the native
-   * library reports the version.
+   * Checks that RocksDB has a supported version and can run on this platform, before a data
+   * directory is opened. This method loads the native library, because only the native library
+   * reports the version.
    */
   static void check() {
     try {

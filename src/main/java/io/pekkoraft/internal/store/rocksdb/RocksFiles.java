@@ -25,9 +25,9 @@ import org.rocksdb.Status;
  * checkpoints, and records whether the database is damaged.
  *
  * <p>The files that matter are the table (SST) files, the MANIFEST, which lists the table files,
- * and the file CURRENT, which names the MANIFEST. When corruption is found, this class writes a
- * marker file into the database's directory, so that the database remains unusable after a restart.
- * This class is thread-safe.
+ * and the file CURRENT, which names the MANIFEST. When corruption is found in a writable database,
+ * this class writes a marker file into the database's directory, so that the database remains
+ * unusable after a restart. This class is thread-safe.
  */
 final class RocksFiles {
   private static final String CURRENT = "CURRENT";

@@ -26,10 +26,10 @@ import org.rocksdb.WriteOptions;
 /**
  * The RocksDB configuration for the database of one replica, as used by {@link RocksEngine}.
  *
- * <p>Each RocksJava options object holds native memory that must be freed explicitly. This class
- * owns these objects and frees them in {@link #close}, which must be called after the database has
- * been closed. In RocksDB's terms, a <em>table</em> is an SST file, and the <em>MANIFEST</em> is
- * the log that records which tables belong to the database.
+ * <p>This class creates native objects, whose memory must be freed explicitly. It owns these
+ * objects and frees them in {@link #close}, which must be called after the database has been
+ * closed. In RocksDB's terms, a <em>table</em> is an SST file, and the <em>MANIFEST</em> is the log
+ * that records which tables belong to the database.
  */
 final class RocksOptions implements AutoCloseable {
   private static final long MIB = 1 << 20;
@@ -59,7 +59,7 @@ final class RocksOptions implements AutoCloseable {
 
   /**
    * The options for writes. RocksDB's own write-ahead log is disabled, because the Raft log keeps
-   * each write until the database has flushed it.
+   * each replicated write until the database has flushed it.
    */
   final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
 

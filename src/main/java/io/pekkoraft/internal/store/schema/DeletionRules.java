@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  * second phase is the <em>sweep</em>. The stored mark lets the next writer continue the sweep after
  * a leader change.
  *
- * <p>A sweep stops at the first event that a projection may still have to process, unless the
- * deletion has reached a maximum age (see {@link DeletionHolds}). The remaining events are
- * retained, and are recorded in {@link HeldEvents} instead of a sweep mark. The writer returns to
- * them later. For example, suppose that events 1 to 10 are deleted while a projection has processed
- * only events 1 to 6. The entity immediately stops seeing all ten events, but the keys of events 7
- * to 10 are retained for the projection.
+ * <p>A sweep stops at the first event that a projection may still have to process, unless the store
+ * no longer waits for projections, for example because the deletion has reached a maximum age (see
+ * {@link DeletionHolds}). The remaining events are retained, and are recorded in {@link HeldEvents}
+ * instead of a sweep mark. The writer returns to them later. For example, suppose that events 1 to
+ * 10 are deleted while a projection has processed only events 1 to 6. The entity immediately stops
+ * seeing all ten events, but the keys of events 7 to 10 are retained for the projection.
  *
  * <p>A sweep records the swept events in {@link DeletionMarks}, so that a projection can detect
  * that it has missed them. A <em>removal</em> ({@link EntityRemoval}) is a deletion of the whole

@@ -54,9 +54,9 @@ final class EntityInspection {
    * Returns a string that changes when the entity gets a new event, a different newest snapshot or
    * a new durable state. The string also changes when the entity is repaired.
    *
-   * <p>An operator can reset the sequence number of a deleted entity to 0, so an old and a new
-   * history may reach the same number. To distinguish them, the string includes the offset of the
-   * entity's first event or of its last repair ({@link RepairFence}), whichever is later.
+   * <p>The sequence number of a deleted entity can be reset to 0, so an old and a new history may
+   * reach the same number. To distinguish them, the string includes the offset of the entity's
+   * first event or of its last repair ({@link RepairFence}), whichever is later.
    */
   String version() {
     var snapshot =

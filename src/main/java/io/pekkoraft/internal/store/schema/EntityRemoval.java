@@ -20,7 +20,7 @@ import java.util.Optional;
  * are still retained for a slow projection. A new projection would then compute its result from the
  * last two events alone. {@link FeedScan} therefore hides the events from a projection that started
  * from scratch after the removal. To tell which came first, it compares {@link #at} with the offset
- * of the store's latest write at the time when the projection first started.
+ * of the store's latest write at the time of that start.
  *
  * <p>A projection that started before the removal still needs the events. If they are swept before
  * it has processed them, it learns of the loss through {@link RemovalMarks}.

@@ -264,8 +264,9 @@ final class FeedScan {
    *
    * <ul>
    *   <li>The event belongs to a large write that is only partly stored (see {@link StagedKeys}).
-   *   <li>The event is deleted, and the reader is not a projection. A projection still receives
-   *       deleted events until they are swept, so that it does not miss them if it lags behind.
+   *   <li>The event is deleted, and the reader does not read as a projection. A projection still
+   *       receives deleted events until they are swept, so that it does not miss them if it lags
+   *       behind.
    *   <li>The event's whole entity was deleted by a <em>removal</em>, such as the command {@code
    *       delete-entity}, and the reader is a projection that started later, without any earlier
    *       results. Some of the entity's events may already have been swept, and the projection must
@@ -280,10 +281,11 @@ final class FeedScan {
 
   private boolean isOfIgnoredEntity(Reference reference) {
     if (reference.offset() > request.removedTo()) {
-      // removedTo is the store's last offset at the time when the projection started, or 0 if the
-      // reader ignores no entity. The reader ignores only the entities whose removal is at or below
-      // this offset. A removal has a higher offset than its entity's events, so an event above
-      // removedTo cannot belong to such an entity.
+      // removedTo is the store's last offset at the time when the projection (or its rebuild) first
+      // started to read this tag or entity type, or 0 if the reader ignores no entity. The reader
+      // ignores only the entities whose removal is at or below this offset. A removal has a higher
+      // offset than its entity's events, so an event above removedTo cannot belong to such an
+      // entity.
       return false;
     }
     var ofId =

@@ -31,7 +31,7 @@ import java.util.function.ObjLongConsumer;
  * background <em>sweep</em> drops them. This class throws a {@link MissingData} error if data that
  * should exist is missing.
  *
- * <p>A store that imports the export must let queries and projections resume from their offsets
+ * <p>A store that imports the export may let queries and projections resume from their offsets
  * (their positions in the order of all writes). This class therefore also provides the {@linkplain
  * OffsetGaps offset gaps}, which are the ranges of offsets from which no query may resume, and the
  * {@linkplain DeletionMarks deletion marks}. A deletion mark records the highest offset of the

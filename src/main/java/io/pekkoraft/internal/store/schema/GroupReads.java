@@ -21,9 +21,8 @@ import java.util.List;
 
 /**
  * Answers the {@code EventRequest.GroupRead} requests, which read stored data of an event group,
- * for example to list persistence ids or to fetch a page for a query. {@link RequestRules} creates
- * an instance for each such request. An event group is a Raft group that stores a share of the
- * event store's entities.
+ * for example to list persistence ids or to fetch a page for a query. An event group is a Raft
+ * group that stores a share of the event store's entities.
  */
 public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   @Override

@@ -39,7 +39,7 @@ final class HistoryImport {
    * by this store.
    *
    * <p>If the slice has no import record, the result is the highest offset below {@link
-   * Offsets#IMPORT_LIMIT}. The offsets below that limit are reserved for events that were migrated
+   * Offsets#IMPORT_LIMIT}. The offsets below that limit are reserved for writes that were migrated
    * from a different journal plugin, so they always count as imported.
    */
   static long lastOffset(ReadHandle handle, int slice) {

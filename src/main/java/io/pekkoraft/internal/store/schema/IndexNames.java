@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A scan does not report deleted keys, so the class finds that name by bisection. It runs
  * <em>probes</em>, which are scans that give up after a few deleted keys, with different upper
- * bounds. A probe reaches its bound only if the bound is before the key at which the probes give
- * up.
+ * bounds. A probe reaches its bound only if the bound is not beyond the key at which the probes
+ * give up.
  */
 final class IndexNames {
   private static final int MAX_SKIPPED_BY_PROBE = 8;

@@ -19,9 +19,9 @@ import java.util.TreeMap;
  * continue where they were.
  *
  * <p>The first byte of a key is a letter that identifies its kind. {@link Keys} lists the letters.
- * Most keys contain their slice. The exception is an <em>index entry</em>, by which queries find an
- * event or a durable state, for example by tag (see {@link FeedIndex}). Its key ends with an
- * offset, and its value contains the persistence id, which determines the slice.
+ * Most keys contain their slice. The exception is an <em>index entry</em>, by which queries find
+ * data, for example an event by its tag (see {@link FeedIndex}). Its key ends with an offset, and
+ * its value contains the persistence id, which determines the slice.
  *
  * <p>A few keys describe a whole group, such as its last offset. These keys are <em>set aside</em>:
  * they are copied, under a special prefix, to each new group that shares a slice with their old

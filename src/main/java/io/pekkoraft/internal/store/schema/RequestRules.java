@@ -28,8 +28,8 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * The entry point to the rules that determine the result of each request to an event group, and the
- * mutations that the request causes. An event group is a Raft group that stores a share of the
+ * The entry point to the rules that determine the results of requests to an event group, and the
+ * mutations that the requests cause. An event group is a Raft group that stores a share of the
  * event store's entities. The caller must ensure that no other request for the same persistence id
  * is in progress.
  *

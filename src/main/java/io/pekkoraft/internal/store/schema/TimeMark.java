@@ -26,18 +26,17 @@ import java.util.Optional;
  *
  * <p>The {@link ClusterClock} provides two times. The <em>cluster time</em> is the time that a
  * majority of the nodes confirms, and is used for the timestamps of writes. The <em>baseline
- * time</em> is normally the same, but follows a sudden jump of the clocks only after a delay.
- * Offsets are generated from the baseline time, so that a brief jump does not push them ahead. The
- * bias is measured against the baseline time too. A <em>baseline</em> is a period in which the
- * baseline time runs without a jump. A new baseline starts when the whole cluster starts, and when
- * the baseline time follows a jump.
+ * time</em> is normally the same, but usually follows a sudden jump of the clocks only after a
+ * delay. Offsets are generated from the baseline time, so that a brief jump does not push them
+ * ahead. The bias is measured against the baseline time too. A <em>baseline</em> is a period in
+ * which the baseline time runs without a jump. A start of the whole cluster begins a new baseline,
+ * and so does a jump that the baseline time follows.
  *
- * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When a
- * new write has a different bias, jump or baseline, the group's writer (the actor that assigns the
- * offsets) closes the mark and opens another. With correct clocks, only the baseline changes, so a
- * group opens one mark after each start of the whole cluster. A restore into a different number of
- * groups ({@link Regrouping}) does not change the offsets, so it copies the marks along with the
- * events.
+ * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When
+ * that mark no longer fits a new write, the group's writer (the actor that assigns the offsets)
+ * closes the mark and opens another. With correct clocks, a group opens one mark after each start
+ * of the whole cluster. A restore into a different number of groups ({@link Regrouping}) does not
+ * change the offsets, so it copies the marks along with the events.
  *
  * @param first the first offset of the range
  * @param last the last offset of the range, or {@link #OPEN}
@@ -70,11 +69,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
     // A new offset contains the later of two times: the time in the highest offset so far, and the
-    // baseline time plus a whole number of steps of 20 s. The number of steps is 0 unless a clock
-    // fault has pushed the offsets ahead. While the second time is the later one, the offsets
-    // advance with the time, and the bias stays close to whole steps. Otherwise the offsets barely
-    // advance, and the bias shrinks. For example, a bias of 3607 s shrinks to 3600 s within 7 s,
-    // and then stays there.
+    // baseline time plus a whole number of steps of 20 s. The number of steps is normally 0. While
+    // the second time is the later one, the offsets advance with the time, and the bias stays close
+    // to whole steps. Otherwise the offsets barely advance, and the bias shrinks. For example, a
+    // bias of 3607 s shrinks to 3600 s within 7 s, and then stays there.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
     // Add margins, so that a new mark also fits the following writes. A shrinking bias may fall by
     // another 2 s, and the jump may grow by a quarter of a second.

@@ -30,8 +30,9 @@ import java.util.PriorityQueue;
  * <p>For such a mark, the search uses the <em>baselines</em> of the {@link ClusterClock}. A
  * baseline is a reading of the wall clocks from which the nodes count the time with their monotonic
  * clocks. If the wall clocks jump, the nodes keep counting from the old baseline until they
- * <em>accept</em> the jump as correct, normally after 15 minutes. A new baseline starts then, and
- * also when the whole cluster starts. Each mark records the baseline under which it was written.
+ * <em>accept</em> the jump as correct, normally after 15 minutes. An accepted jump starts a new
+ * baseline, and so does a start of the whole cluster. Each mark records the baseline under which it
+ * was written.
  *
  * <p>The writes of a wrong mark are treated as if they had been made when the next baseline
  * started, which is the latest time at which they can have been made. When in doubt, a query

@@ -30,15 +30,14 @@ import java.util.Optional;
  *     above both
  * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
  *     The new writer must write them before anything else
- * @param unswept the persistence ids whose deleted data is hidden from readers, but still has keys
- *     that can be removed now. The new writer starts a {@link Sweep} for each id to remove these
- *     keys
+ * @param unswept the ids whose deleted data is hidden from readers, but still has keys that can be
+ *     removed now. The new writer starts a {@link Sweep} for each id to remove these keys
  * @param holdsEvents whether the group still stores any deleted events, including those that cannot
  *     be removed yet. Deleted events are kept for a limited time if a projection has not processed
  *     them (see {@link HeldEvents}), so the new writer must check later whether it can remove them
  * @param fenced the nodes that have been evicted from the cluster, and whose requests the group
  *     therefore rejects
- * @param timeMark the newest record of how the group's offsets map to times, if there is one
+ * @param timeMark the record of how the group's offsets currently map to times, if there is one
  */
 public record WriterHandover(
     int formatVersion,

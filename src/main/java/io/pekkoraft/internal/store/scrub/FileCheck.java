@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Verifies the checksums of a set of files. If a file is corrupt, the check does not count as
- * completed, so the scrub (the background verification of a node's stored data) repeats it until
- * the file has been replaced.
+ * Verifies the checksums of a set of files. If a file is corrupt and the scan does not repair it,
+ * the check does not count as completed, so the scrub (the background verification of a node's
+ * stored data) repeats it until the file has been replaced.
  *
  * @param onEnd called when the scan has finished, with a description of the corruption, or with an
- *     empty value if no corruption was found
+ *     empty value if no corruption remains
  */
 record FileCheck(FileScan scan, Consumer<Optional<String>> onEnd) implements ScrubCheck {
   @Override

@@ -30,11 +30,11 @@ import org.slf4j.LoggerFactory;
  * A background job that reports the databases in the node's {@link Quarantine} to the {@link
  * ScrubStatus}, and deletes them when they are no longer needed.
  *
- * <p>When a replica's database is found to be damaged, the node moves the database into quarantine
- * and copies the replica again from another node. The damaged files are kept at first, because the
- * other replicas may be damaged too. This job polls the group's peers, and deletes the files once
- * the group has a quorum of healthy replicas and the local replica has been re-created. If disk
- * space is short, the healthy quorum alone is sufficient.
+ * <p>When a replica's database is found to be damaged, the node normally moves the database into
+ * quarantine and copies the replica again from another node. The damaged files are kept at first,
+ * because the other replicas may be damaged too. This job polls the group's peers, and deletes the
+ * files once the group has a quorum of healthy replicas and the local replica has been re-created.
+ * If disk space is short, the healthy quorum alone is sufficient.
  *
  * <p>A database that is <em>outvoted</em> has valid checksums, but its data differs from the
  * majority. Its data may still be the correct version, so this job does not delete it while it is
@@ -94,8 +94,9 @@ final class QuarantineWatch implements BackgroundJob {
   private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();
 
   /**
-   * The delay after a failed step. It doubles with each consecutive failure. A successful step
-   * resets it, because the node's status is only up to date if this job runs frequently.
+   * The delay after a failed step. It doubles with each consecutive failure, up to a limit. A
+   * successful step resets it, because the node's status is only up to date if this job runs
+   * frequently.
    */
   private Duration pause = INTERVAL;
 

@@ -57,9 +57,9 @@ final class ScrubJob implements BackgroundJob {
     COPIES,
 
     /**
-     * Checks this node's damaged write-ahead log again. The Raft peers that run on this node keep
-     * their entries in that log. Once they have taken new snapshots, they no longer need the
-     * damaged part, and the check can repair the log.
+     * Checks this node's damaged write-ahead log again. Once the Raft peers that keep their entries
+     * in that log have taken new snapshots, they no longer need the damaged part, and the check can
+     * repair the log.
      */
     DAMAGED_WAL
   }

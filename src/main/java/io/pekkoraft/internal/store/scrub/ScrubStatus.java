@@ -40,8 +40,8 @@ public final class ScrubStatus implements Extension {
 
   /**
    * Returns the total number of bytes that the scrub's checks have processed since the node
-   * started. This can exceed the bytes that they have read, because data that is compared with
-   * other replicas counts once for each replica.
+   * started. This can exceed the bytes that they have read, for example because data that is
+   * compared with other replicas counts once for each replica.
    */
   public long bytes() {
     return bytes.get();

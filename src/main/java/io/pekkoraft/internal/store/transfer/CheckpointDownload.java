@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * from the data that is already on disk. If the source keeps failing, the download opens a new
  * checkpoint at the leader. {@link DownloadState} defines the states and transitions, and {@link
  * DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue} calls this class. That queue
- * lets the downloads of a node run one at a time, and the download that is allowed to run <em>has
- * the turn</em>.
+ * normally lets the downloads of a node run one at a time, and the download that is allowed to run
+ * <em>has the turn</em>.
  */
 final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;
@@ -497,8 +497,8 @@ final class CheckpointDownload {
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      // The local peer has not requested the download yet, so only the local disk was accessed, and
-      // that disk has failed. The local peer reports such a failure itself.
+      // The local peer has not requested the download yet, so it is the local disk that has failed.
+      // The local peer reports such a failure itself.
       return Next.after(DownloadTimeout.MIN);
     }
     // If a request to the source has timed out, date the failure back, because the source has

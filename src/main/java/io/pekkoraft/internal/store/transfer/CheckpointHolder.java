@@ -73,8 +73,8 @@ final class CheckpointHolder {
     }
     var created = replica.createCheckpoint(request.purpose());
     // Always start with the short lease. If the reply to this request is lost, no reader will ever
-    // close the new checkpoint, and only the expiry of the lease deletes it. A node that copies the
-    // replica gets a longer lease with its next request.
+    // close the new checkpoint. A node that copies the replica gets a longer lease with its next
+    // request.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }

@@ -41,10 +41,10 @@ enum DownloadState {
    */
   CATCHING_UP,
   /**
-   * The download has caught up with the source, and stays available until the peer has installed a
-   * Raft snapshot from the leader. The peer can install a snapshot only once the replica has all
-   * batches that the snapshot covers. The leader, or its successor, may offer a newer snapshot in
-   * the meantime. The download fetches further batches only if the offered snapshot requires them.
+   * The download has caught up with the source, and stays available to the peer. The peer can
+   * install a Raft snapshot from the leader only once the replica has all batches that the snapshot
+   * covers. The leader, or its successor, may offer a newer snapshot in the meantime. The download
+   * fetches further batches only if the offered snapshot requires them.
    */
   STANDING_BY,
   /**

@@ -52,8 +52,7 @@ public final class WriterPauses {
   /**
    * A pause of one writer that has taken effect.
    *
-   * @param groupId the id that the Raft group received when it was bootstrapped. It is not the
-   *     number of the event group
+   * @param groupId the id of the Raft group. It is not the number of the event group
    * @param lastBatch the number of the last batch of writes that the writer committed before the
    *     pause
    * @param resume resumes the writer before the pause expires. It does not block

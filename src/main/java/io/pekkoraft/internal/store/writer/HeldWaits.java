@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /**
  * Holds the requests of readers that wait until a view has made enough progress. A view is a read
  * model in the event store that the instances of a projection fill. Each instance commits the
- * offset up to which it has processed its source (the events that it reads).
+ * offset up to which it has processed its source (the data that it reads).
  *
  * <p>The requests wait in the writer, which is the actor that executes the requests to the view's
  * Raft group on the leader's node. Each {@link WriterSession} (one period in which this node is the
@@ -95,7 +95,7 @@ final class HeldWaits {
      */
     long changedAt;
 
-    /** The most recent commit of each instance that has committed since {@link #changedAt}. */
+    /** The most recent commits after {@link #changedAt}, by instance. */
     final Map<Instance, LastCommit> lastCommits = new LinkedHashMap<>();
 
     /**

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>The queue outlives each {@link WriterSession} (one period in which this node is the group's
  * writer), so a write that one session returns unfinished keeps its position among the jobs of its
  * persistence id. The queue also schedules the writer's own <em>sweeps</em>, which are requests
- * that remove the remaining keys of deleted data in the background.
+ * that do leftover work in the background, such as removing the keys of deleted data.
  */
 final class JobQueue {
 
@@ -111,8 +111,7 @@ final class JobQueue {
    * Adds the request of a reader that waits for a view (a read model that a projection fills) to
    * catch up, or rejects it if too many readers are waiting. The error is deliberately not {@link
    * Overloaded}. After that error, the client would retry the request, and would also back off with
-   * its other queries. These include the queries through which the projection reads the events that
-   * the view is waiting for.
+   * its other queries. These include the queries that the view needs in order to catch up.
    */
   private void offerWait(WriterRequest job) {
     if (budget.tryAddWaitingReader()) {
@@ -127,9 +126,9 @@ final class JobQueue {
   }
 
   /**
-   * Schedules a sweep, which removes the keys that a deletion has left for one persistence id. If
-   * the sweep fails, the stored marker that the id needs a sweep remains, and the next writer
-   * session resumes the sweep.
+   * Schedules a sweep, which does the leftover work for one persistence id, such as removing the
+   * keys of deleted data. If the sweep fails, the stored marker that the id needs a sweep remains,
+   * and the next writer session resumes the sweep.
    */
   void sweep(Sweep request) {
     unswept.put(request.persistenceId(), request);

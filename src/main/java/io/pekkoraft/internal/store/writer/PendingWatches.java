@@ -19,9 +19,9 @@ import java.util.function.ToLongFunction;
 /**
  * Holds the {@link Watch} requests that wait at the writer of a Raft group. The writer is the actor
  * that executes the group's requests on the leader's node. A watch is a long poll through which a
- * node that runs queries learns about the group's progress. It waits either for the next write, or
- * until the {@link Watermark} has reached a given offset (a position in the order of all writes).
- * The watermark is the writer's promise that no further write will commit at or below an offset.
+ * node learns about the group's progress. It waits either for the next write, or until the {@link
+ * Watermark} has reached a given offset (a position in the order of all writes). The watermark is
+ * the writer's promise that no further write will commit at or below an offset.
  *
  * <p>A watch can subscribe to feeds, and can choose to wait only for writes to those feeds. A feed
  * is the ordered sequence of entries that one query reads, such as all events with one tag. The

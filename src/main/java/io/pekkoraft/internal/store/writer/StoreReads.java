@@ -97,13 +97,13 @@ final class StoreReads {
 
   /**
    * Reads the new query results, such as events, for the reply to a <em>watch</em>. A watch asks
-   * the writer how far the writes of its Raft group have advanced. A node uses one watch for each
-   * group as the long poll of all its live queries, and the watch's subscriptions state what each
-   * query reads.
+   * the writer how far the writes of its Raft group have advanced. A node uses a watch for each
+   * group as the long poll of all its live queries, and the watch's subscriptions state what the
+   * subscribed queries read.
    *
    * <p>This read bypasses the queues of this class, in which the group's other queries wait. The
-   * number of these reads in a group is still limited, because each node has only one such long
-   * poll.
+   * number of these reads in a group is still limited, because each node has only one watch with
+   * subscriptions.
    */
   void readPages(WriterRequest job, Watch watch, GroupProgress progress) {
     replica.read(

@@ -136,7 +136,7 @@ final class Watermark {
    * <ul>
    *   <li>An entity's snapshot that is too large for one batch is stored in pieces. The keys of the
    *       pieces need a unique number, for which the writer uses up an offset.
-   *   <li>Events that are imported from another store keep their offsets, so new offsets must be
+   *   <li>Data that is imported from another store can keep its offsets, so new offsets must be
    *       above those.
    * </ul>
    */

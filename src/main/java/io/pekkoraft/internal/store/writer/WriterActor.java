@@ -206,8 +206,8 @@ final class WriterActor {
                   end(session, WriterSession.superseded());
                   return onLeadershipGained(gained);
                 })
-            // Stop the session explicitly, because its held watches (the long polls of live
-            // queries) never read the fence and would not notice the loss of leadership.
+            // Stop the session explicitly, because its held watches (long polls, such as those of
+            // live queries) never read the fence and would not notice the loss of leadership.
             .onMessage(
                 LeadershipLost.class, lost -> end(session, new NotLeader(Optional.empty()))));
   }

@@ -142,8 +142,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   /**
    * The {@link Sweeper} has asked all event groups how far their projections have progressed.
    *
-   * @param holds the positions of the projections. A deleted event is <em>held</em> (kept in the
-   *     store) while a projection still needs it. Empty if one of the groups has not answered
+   * @param holds the positions of the projections, or empty if one of the groups has not answered.
+   *     A deleted event may be <em>held</em> (kept in the store) while a projection still needs it
    */
   record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 

@@ -34,7 +34,7 @@ public final class WriterRequest {
   final Workload workload;
 
   /**
-   * Receives the size of each large value before the value is read into memory, and may throw to
+   * Receives the size of a large value before the value is read into memory, and may throw to
    * reject the request. See {@link ReadHandle#reserve}.
    */
   final LongConsumer reservation;
@@ -80,9 +80,9 @@ public final class WriterRequest {
   }
 
   /**
-   * Creates a request that reserves memory for the large values that it reads.
+   * Creates a request that reserves memory for large values that it reads.
    *
-   * @param reservation receives the size in bytes of each large value before the value is read, and
+   * @param reservation receives the size in bytes of a large value before the value is read, and
    *     may throw to reject the request
    */
   // The writer always passes a result of the request's type R to the callback.

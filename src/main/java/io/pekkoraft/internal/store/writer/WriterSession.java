@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The <em>head record</em> of a persistence id holds its sequence numbers.
  *   <li>A <em>step</em> is a set of puts and deletes that is never split between batches.
- *   <li>An <em>offset</em> is the position of a write in the order in which queries deliver events.
+ *   <li>An <em>offset</em> is the position of a write in the order in which queries deliver data.
  *       The {@link Watermark} promises queries that no further write will commit at or below a
  *       certain offset.
  *   <li>A <em>sweep</em> is a request that does leftover work in the background, such as removing
@@ -92,7 +92,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A view is <em>partly changed</em> while a large update of its rows, which spans several
  *       batches, is unfinished. The read is repeated when the update is complete.
  *   <li>In {@code confirmations}, a job waits until the fence has shown that the epoch is current.
- *   <li>In {@code waits}, a reader waits until a view has processed the events that it needs.
+ *   <li>In {@code waits}, a reader waits until a view has processed the writes that it needs.
  * </ul>
  */
 final class WriterSession {
@@ -329,8 +329,8 @@ final class WriterSession {
    *
    * <p>Writes that began before the node was closed may still be uncommitted. As long as there are
    * such writes, the node also rejects a {@link Watch} that asks for the group's last offset and is
-   * not a long poll. A successful reply therefore proves that the group has finished writing.
-   * {@link EventWriter#checkDrained} relies on this.
+   * not a long poll. A successful reply therefore proves that no such write is left. {@link
+   * EventWriter#checkDrained} relies on this.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();

@@ -26,9 +26,9 @@ import java.util.function.Consumer;
  * projection has yet to process therefore come after its new offset.
  *
  * <p>Projections have read the <em>tag view</em>, the table in which the Cassandra plugin stores a
- * copy of each tagged event. If an event before a projection's offset is missing from the tag view,
- * the projection has never received it. The projection's offset is then moved back, so that the
- * projection receives that event too.
+ * copy of each tagged event. If an event with a projection's tag precedes the projection's offset
+ * but is missing from the tag view, the projection may not have received it. The projection's
+ * offset is then moved back, so that the projection receives that event too.
  */
 final class CassandraTimeline {
   private static final String UNPROJECTED =

@@ -35,9 +35,9 @@ record TimeUuid(long ticks, long node) {
   /**
    * The upper limit for the time component of a new offset, in milliseconds since 2010. It
    * corresponds to the year 2078. An event with a later time, which only a wrong clock produces,
-   * receives an offset just after this limit. The limit leaves room for such events below 2^53.
-   * Imported offsets must stay below that value, because the event store reserves the higher
-   * offsets for its own writes.
+   * receives an offset just after this limit. The limit leaves room for such events below 2^53. The
+   * new offsets must stay below that value, because the event store reserves the higher offsets for
+   * its own writes.
    */
   private static final long MAX_MILLIS = 63L << 35;
 

@@ -55,7 +55,7 @@ final class EntityLines {
    *     line
    * @param highest the {@code highestSequenceNr} that the entity's line declares
    * @param listedAt the id's offset in the results of the query that lists all persistence ids. It
-   *     is 0 if the file gives no such offset. It is also 0 if one of the id's events has the same
+   *     is 0 if the file gives no such offset. It is also 0 if the id's first event has the same
    *     offset, because the store then derives the offset from that event
    * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
    *     before the first event

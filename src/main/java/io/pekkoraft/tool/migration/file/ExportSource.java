@@ -24,8 +24,8 @@ import java.util.function.Consumer;
  * <p>An export contains more than entities, and the user may have edited it, for example to rename
  * persistence ids. This class passes each line of the {@link ExportFile} to the class that handles
  * its type: {@link EntityLines}, {@link ProjectionLines} or {@link MissingHistory}. The last of
- * these collects the records that say where events are missing, because the events were deleted or
- * a restore from a backup has discarded them.
+ * these collects the records that say where writes are missing, for example because events were
+ * deleted or a restore from a backup has discarded them.
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
  * would never see the edits before that offset. A file with edited events or durable states is
@@ -163,9 +163,9 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * Drops all projections from the target, where an earlier, interrupted run of the import may have
-   * left them, and stores the projections of the file. If the file's events or durable states have
-   * been edited, each projection is stored without its offsets and rows, so that it starts from the
+   * Drops all projections from the target, where an earlier run of the import may have left them,
+   * and stores the projections of the file. If the file's events or durable states have been
+   * edited, each projection is stored without its offsets and rows, so that it starts from the
    * first event (see {@link #markAsRebuilt}).
    */
   @Override
@@ -181,10 +181,10 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * Stores an empty state for the projection, as a rebuild (an operator's request to process all
-   * events again) does. A projection that is unknown to the event store would start at the offset
-   * given to {@code RaftProjection.withInitialOffset}, and would skip the earlier events. A rebuilt
-   * projection ignores that offset.
+   * Stores an empty state for the projection, as a rebuild (a request to process all events again)
+   * does. A projection that is unknown to the event store would start at the offset given to {@code
+   * RaftProjection.withInitialOffset}, and would skip the earlier events. A rebuilt projection
+   * ignores that offset.
    */
   private static void markAsRebuilt(RaftStorage target, String name) {
     var state = CompletionStages.await(target.projection(name).state(Optional.empty()));

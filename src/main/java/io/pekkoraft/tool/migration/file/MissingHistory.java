@@ -152,9 +152,8 @@ final class MissingHistory {
   }
 
   /**
-   * Returns the topics that would receive a deletion mark if the event were deleted: first the
-   * topic of its entity type, then the topic of all events in its namespace, and then one topic for
-   * each tag.
+   * Returns the topics that contain the event and can have deletion marks: first the topic of its
+   * entity type, then the topic of all events in its namespace, and then one topic for each tag.
    */
   private static List<FeedTopic> topicsOf(LineOrigin event) {
     var id = event.persistenceId();

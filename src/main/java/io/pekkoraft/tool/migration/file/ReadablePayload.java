@@ -13,9 +13,9 @@ import java.io.StringWriter;
 import java.util.Optional;
 
 /**
- * Renders a serialized payload as JSON for an export file, without using the application's classes
- * or settings. Because the result depends only on the stored payload, an import computes the same
- * JSON as the export did, and can detect whether a user has edited the JSON in the file.
+ * Renders a serialized payload as JSON, without using the application's classes or settings.
+ * Because the result depends only on the stored payload, an import computes the same JSON as the
+ * export did, and can detect whether a user has edited the JSON in the export file.
  */
 public final class ReadablePayload {
   /**

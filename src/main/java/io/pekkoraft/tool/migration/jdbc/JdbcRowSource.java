@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The incremental {@link JdbcSource} instead lets the database examine the rows and find the
  * changes. That does not work in two cases, in which this source is used. In MySQL and MariaDB, the
- * rows have no version that would reveal a change. The plugin's legacy schema stores each event as
- * a serialized blob, which the database cannot look into.
+ * rows have no version that would reveal a change. The plugin's legacy schema stores serialized
+ * blobs, which the database cannot look into.
  *
  * <p>With its usual collations, MySQL treats names such as {@code bob} and {@code Bob} as equal,
  * whereas the event store compares names exactly. If a name is stored in several spellings, the

@@ -203,9 +203,8 @@ public final class JdbcTables {
    * Returns a text that identifies the source by its database and by its journal table, or by its
    * snapshot or state table if it has no journal table. An import continues an earlier run only if
    * this text is unchanged. In PostgreSQL, the text contains the table's OID rather than its name,
-   * so that a table that was dropped and re-created counts as a different source. This is necessary
-   * because {@link JdbcSource} detects changed rows by the ids of the transactions that wrote them,
-   * and these ids cannot be compared between two tables.
+   * so that a table that was dropped and re-created counts as a different source. The hashes with
+   * which an import detects changed rows may not be comparable between two tables.
    */
   String identity() {
     return database.value(

@@ -85,8 +85,8 @@ public interface DowningEnvironment {
   CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason);
 
   /**
-   * Returns true if a process at the member's address responds to the transport's pings, or if the
-   * address is this node's own address.
+   * Returns true if the transport, which pings other nodes, considers the member's address
+   * reachable, or if the address is this node's own address.
    */
   boolean answersPings(NodeIncarnation member);
 

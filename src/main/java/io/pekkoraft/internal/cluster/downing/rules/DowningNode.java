@@ -51,7 +51,7 @@ import java.util.stream.Collectors;
  * allowance for clock drift, before they down C. The stop margin is the time that C is given to
  * stop its entities. A node that has just started, or whose renewals are slow, requests a lease of
  * up to three times the configured duration, so that mere slowness does not make it down itself. If
- * such a node fails, downing it takes correspondingly longer.
+ * such a node fails, downing it can take correspondingly longer.
  *
  * <p>Any two quorums share a voter, so after step 3 the member cannot hold a lease from any quorum.
  * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are

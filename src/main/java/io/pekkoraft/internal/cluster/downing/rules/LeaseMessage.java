@@ -52,7 +52,7 @@ public sealed interface LeaseMessage {
 
   /**
    * A voter's response to a {@link Renewal}. The grant echoes the renewal's {@code sentAt}. It also
-   * carries three values from the voter's placement table: the table's version, its number of
+   * carries values from the voter's placement table, such as the table's version, its number of
    * evictions, and the current set of voters ({@link LeaseQuorum}).
    *
    * @param voter identifies the sender. The placement table numbers the data directories of all

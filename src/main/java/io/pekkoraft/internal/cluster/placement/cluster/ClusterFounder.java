@@ -33,9 +33,8 @@ import org.slf4j.LoggerFactory;
  *       placement table is reachable. After {@link #SEARCH_TIME}, or immediately if the nodes of
  *       all these members are known to have restarted, it commits a table that evicts the members.
  *       In that table, the node records itself as the <em>founding member</em>, which is the node
- *       that may form the next cluster. If a seed node or Cluster Bootstrap has already formed a
- *       new cluster, the table records the members of that cluster instead, and there is no second
- *       step.
+ *       that may form the next cluster. If a new cluster has already been formed, the table records
+ *       the members of that cluster instead, and there is no second step.
  *   <li>The founding member waits until the former members' leases have expired, and then forms the
  *       cluster.
  * </ol>

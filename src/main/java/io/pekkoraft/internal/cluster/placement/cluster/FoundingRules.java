@@ -90,9 +90,10 @@ record FoundingRules(ClusterRules rules) {
    *
    * <ul>
    *   <li>The former members that are not known to have restarted.
-   *   <li>The unreachable nodes whose data directories the table records. Such a node may have
-   *       joined the former cluster too late to be recorded as a member. A directory that the table
-   *       marks as lost (no longer expected to return) does not count.
+   *   <li>The nodes whose data directories are recorded in the table, but are absent (unreachable
+   *       or not open). Such a node may have joined the former cluster too late to be recorded as a
+   *       member. A directory that the table marks as lost (no longer expected to return) does not
+   *       count.
    * </ul>
    *
    * A directory that was restored from a backup may have no address yet. The result then contains

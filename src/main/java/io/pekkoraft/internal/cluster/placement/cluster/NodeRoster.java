@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Maintains the list of all nodes that the cluster status shows. The roster combines three sources:
- * the reports in which the reachable nodes describe themselves, the placement table, and the Pekko
+ * Maintains a list of the nodes for the cluster status. The roster combines three sources: the
+ * reports in which the reachable nodes describe themselves, the placement table, and the Pekko
  * Cluster membership. The placement table records the data directories (in which nodes store their
  * replicas), and the nodes that were evicted (ordered to leave the cluster).
  *

@@ -56,9 +56,7 @@ record ReplicaMove(
      * The move is complete: the group contains the new peer and no longer contains the old peer.
      */
     COMPLETED,
-    /**
-     * The move is cancelled because its target is lost. The group does not contain the new peer.
-     */
+    /** The move is cancelled. The group does not contain the new peer. */
     CANCELLED
   }
 

@@ -41,8 +41,7 @@ final class ContactPoints {
       List<NodeReport> known,
       Optional<PlacementTable> table,
       List<ClusterMember> members) {
-    // Collect into a hash set and sort afterwards, because each node lists all the others, so most
-    // addresses are duplicates.
+    // Collect into a hash set and sort afterwards, because most addresses are duplicates.
     var contacts = new HashSet<Address>();
     var present = directory.present();
     table.stream()

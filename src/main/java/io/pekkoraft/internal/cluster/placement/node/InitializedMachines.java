@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 
 /**
  * The registry of the state machines ("machines") that the application has initialized on this node
- * with {@code ClusterRaft.init}, by name. The node reports these names to the other nodes, and can
- * run a replica of a machine group only while the group's machine is registered here. A machine
- * group is the Raft group that runs such a state machine, on nodes that the library chooses.
- * Thread-safe.
+ * with {@code ClusterRaft.init}, by name. In a cluster, the node reports these names to the other
+ * nodes, and starts a replica of a machine group only if the group's machine is registered here. A
+ * machine group is the Raft group that runs such a state machine, on nodes that the library
+ * chooses. Thread-safe.
  */
 public final class InitializedMachines {
   private final ConcurrentNavigableMap<String, Machine> machines = new ConcurrentSkipListMap<>();

@@ -72,8 +72,8 @@ public final class LocalReplicas {
   }
 
   /**
-   * Stops the replica of a group if it was started under the given data directory number. That
-   * number identifies the directory in the cluster's placement table (the record of where each
+   * Stops the replica of a group if it was started under the given data directory number. In a
+   * cluster, that number identifies the directory in the placement table (the record of where each
    * group has its replicas), and changes if the directory is removed from the table and added
    * again. The result completes when the replica has stopped, or immediately if no such replica is
    * running.

@@ -123,10 +123,9 @@ public final class OwnDataDir {
   /**
    * Saves a placement table (see {@link SavedPlacement#save}).
    *
-   * <p>All versions of a table normally have the same id. The id changes only if two nodes of a new
-   * cluster have each created a first table, and the other table replaces this node's uncommitted
-   * table. This method then stops all peers, because they were started with the group members that
-   * the replaced table listed.
+   * <p>All versions of a table normally have the same id. The id changes only if another table
+   * replaces this node's uncommitted first table. This method then stops all peers, because they
+   * were started with the group members that the replaced table listed.
    */
   void save(PlacementTable table) {
     var replacesFirstTable = savedTable().filter(old -> !old.id().equals(table.id())).isPresent();

@@ -120,8 +120,8 @@ public record MachinePlanner(
   }
 
   /**
-   * Returns a problem that tells the operator what a machine group is waiting for. Returns empty if
-   * the group is serving and its machine is initialized on all the reachable nodes that need it.
+   * Returns a problem that describes what a machine group is waiting for. Returns empty if the
+   * group is serving and its machine is initialized on all the reachable nodes that need it.
    *
    * @param name the name of a machine group that is in the placement table, or that a node has
    *     initialized

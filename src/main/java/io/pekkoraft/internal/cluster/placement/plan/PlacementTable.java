@@ -401,10 +401,10 @@ public record PlacementTable(
    * the placement group has at least five replicas in a cluster with several event groups and at
    * least five data directories that are up.
    *
-   * <p>In such a cluster, the event groups do not all use the same nodes, so some of them may still
-   * have a quorum after two nodes fail. The placement group must then keep its quorum too. The
-   * nodes need that quorum to renew their member leases (their time-limited rights to stay in the
-   * Pekko Cluster), and a node whose lease expires shuts down.
+   * <p>In such a cluster, some of the event groups may still have a quorum after two nodes fail.
+   * The placement group must then keep its quorum too. The nodes need that quorum to renew their
+   * member leases (their time-limited rights to stay in the Pekko Cluster), and a node whose lease
+   * expires shuts down.
    */
   public int replicasOf(String group) {
     var needsMore =
@@ -636,9 +636,9 @@ public record PlacementTable(
     members.remove(move.from());
     if (!move.hasTarget()) {
       // Do not call recoveries.founded here. After a loss-of-quorum recovery, that call records
-      // that the group has been bootstrapped again, which prevents a second bootstrap. Only a
-      // completed move with a target proves that the group is running. A move without a target may
-      // just remove a placeholder (see isPlaceholder).
+      // that the group has been bootstrapped again, which prevents a second bootstrap. A move
+      // without a target does not prove that, because it may just remove a placeholder (see
+      // isPlaceholder).
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());

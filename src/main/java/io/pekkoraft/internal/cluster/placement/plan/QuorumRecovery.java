@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
  *
  * <p>The design follows CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
  *
- * @param lost the numbers of the data directories that the operator has declared permanently lost
+ * @param lost the numbers of the data directories that are permanently lost
  * @param statuses the statuses of the peers that responded, by group
  * @param outdated the statuses of the outdated replicas, by group. A replica is outdated if an
  *     earlier recovery did not choose it, and it is stopped but not yet deleted. Such replicas are

@@ -11,8 +11,8 @@ import java.util.TreeSet;
  * The part of the {@link PlacementTable} that records the results of loss-of-quorum recoveries.
  * Such a recovery (see {@link QuorumRecovery}) continues a Raft group from one surviving replica
  * under a new group id. Nodes use this record to recognize the replicas with an earlier group id
- * and the lost data directories, neither of which may be used again. A data directory holds the
- * data of one node, and identifies that data even if the node's address changes.
+ * and the lost data directories. A data directory holds the data of one node, and identifies that
+ * data even if the node's address changes.
  *
  * @param generations the latest {@link RecoveryGeneration} of each group that has been recovered,
  *     by group name. Machine groups, which run the application's own state machines, are

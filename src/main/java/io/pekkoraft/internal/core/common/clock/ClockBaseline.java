@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Detects jumps of the cluster time, which is the wall-clock time that a majority of the nodes
- * confirms, and decides when to accept a jump. This class is a part of {@link ClusterClock}, whose
- * comment describes the overall design.
+ * Detects jumps of the cluster time, which is the wall-clock time that a majority of the nodes that
+ * store data confirms, and decides when to accept a jump. This class is a part of {@link
+ * ClusterClock}, whose comment describes the overall design.
  *
  * <p>While time passes normally, the cluster time minus the monotonic clock is constant. That
  * difference is called the <em>origin</em> of the cluster time, and the <em>baseline</em> is the
@@ -33,7 +33,7 @@ import java.util.OptionalLong;
  *       recorded as wrong although they were trusted at the time.
  * </ul>
  *
- * <p>Nothing is stored on disk, because the values of a monotonic clock are meaningless after the
+ * Nothing is stored on disk, because the values of a monotonic clock are meaningless after the
  * process exits. Instead, the nodes exchange their {@link State}, so a restarted node adopts the
  * baseline of the other nodes.
  *
@@ -281,8 +281,8 @@ public final class ClockBaseline {
     current = Optional.of(next);
     previous = Optional.empty();
     if (next.observedSince() == old.observedSince()) {
-      // The baseline is the same. Its origin differs only because this node's machine was
-      // suspended.
+      // The baseline is the same, and only its origin differs, for example because this node's
+      // machine was suspended.
       return;
     }
     if (next.age(now) <= old.age(now)) {

@@ -496,9 +496,7 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Returns the most likely origin of the true time, for use while the node has no baseline. This
-   * is the origin of the node's own wall clock if a majority of the sources agrees with it,
-   * assuming the most favorable measurement errors. Otherwise it is the median of the sources.
+   * Returns the most likely origin of the true time, for use while the node has no baseline.
    * Imprecise samples are also used.
    */
   private long guessOrigin(Sample own) {

@@ -13,9 +13,9 @@ import org.apache.pekko.actor.typed.Extension;
  * write.
  *
  * <p>Nodes attach the value to certain requests and responses (see {@code ClockedCalls}), and
- * {@code HybridClock} uses it as a lower bound for new offsets. A write that follows such a message
- * is therefore ordered after the writes that the sender knew of, even if the wall clocks of the two
- * nodes differ. Thread-safe.
+ * {@code HybridClock} uses it as a lower bound for new offsets. A new offset that the receiver
+ * assigns afterwards is therefore higher than the attached value, even if the wall clocks of the
+ * two nodes differ. Thread-safe.
  */
 public final class LogicalClock implements Extension {
   private static final ExtensionKey<LogicalClock> ID =

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 
 /**
  * Decides whether an application may rely on the order in which a collection returns its elements.
- * If it may, {@link ReadBackComparison} checks that serialization preserves that order.
+ * {@link ReadBackComparison} uses this decision when it checks that serialization preserves an
+ * order.
  *
  * <p>For example, a command handler that gives a seat to the first customer in a {@code
  * LinkedHashSet} needs the order to survive a snapshot. The order of a {@code HashSet} or of {@code

@@ -302,8 +302,8 @@ public final class ReadBackComparison {
    *
    * <p>In contrast, adding to a persistent collection, such as a Scala {@code Set}, returns a new
    * collection of the same kind. The class of the deserialized copy then determines the position of
-   * all later elements. Such a copy must therefore be ordered whatever its size, and sorted if the
-   * original is sorted.
+   * all later elements. If the original is ordered or sorted, such a copy must therefore be so too,
+   * whatever its size.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locates, creates and syncs the directories in which the library stores its data. By default, they
- * are all under the node's <em>data directory</em>, which the setting {@code pekko-raft.data-dir}
- * names.
+ * Locates, creates and syncs the directories in which the library stores its data. By default, a
+ * node stores its data under its <em>data directory</em>, which the setting {@code
+ * pekko-raft.data-dir} names.
  *
  * <p>This class also checks for the markers that an unfinished restore from a backup, or an
  * unfinished migration from another journal, leaves in a data directory. The checks prevent a node
@@ -43,8 +43,8 @@ public final class DataDirectory {
   public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
 
   /**
-   * The subdirectory in which a migration from another journal keeps its working files. They
-   * contain persistence ids and, while the migration is running, payloads.
+   * The subdirectory in which a migration keeps its working files. They contain persistence ids
+   * and, while the migration is running, payloads.
    */
   public static final String MIGRATION_PROGRESS = "migration-progress";
 

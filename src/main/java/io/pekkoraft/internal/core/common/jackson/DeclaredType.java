@@ -17,9 +17,8 @@ import java.util.Optional;
  * of a generic supertype. For example, if a command class implements {@code Command<List<Phase>>},
  * its result is serialized as a {@code List<Phase>}.
  *
- * <p>An ordinary Pekko serializer binding does not work for such a value. The value's class (here a
- * JDK list) cannot implement a marker interface such as {@code CborSerializable}, and does not
- * reveal the type of its elements at runtime.
+ * <p>The class of such a value (here a JDK list) cannot implement a marker interface such as {@code
+ * CborSerializable}, and does not reveal the type of its elements at runtime.
  *
  * <p>The value is stored as the only element of an array, because Jackson loses the type arguments
  * of a polymorphic value at the root of a document. Thread-safe.

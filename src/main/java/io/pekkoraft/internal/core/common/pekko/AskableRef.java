@@ -7,7 +7,7 @@ import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
 /**
  * A message recipient that is not an actor, but can be used with Pekko's ask pattern. The ask
  * pattern requires Pekko's internal interface {@code InternalRecipientRef}, which this interface
- * implements by delegating to a real actor.
+ * extends.
  */
 public interface AskableRef<M> extends InternalRecipientRef<M> {
   /**

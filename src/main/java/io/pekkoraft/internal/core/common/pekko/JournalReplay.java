@@ -17,8 +17,7 @@ import org.apache.pekko.persistence.PersistentRepr;
  *
  * <p>The recovery of a persistent actor is not suitable for this purpose. Without a snapshot it
  * cannot start at a given sequence number, and the journal fills the actor's mailbox as fast as it
- * can read. This actor requests one page of events at a time instead, and adjusts the number of
- * events so that a page has about 1 MiB.
+ * can read. This actor requests one page of events at a time instead.
  */
 public final class JournalReplay extends AbstractActorWithTimers {
   private static final long PAGE_BYTES = 1024 * 1024;

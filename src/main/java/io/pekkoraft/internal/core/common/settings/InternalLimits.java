@@ -270,7 +270,7 @@ public record InternalLimits(
    *     replaced
    * @param scrubRate the normal number of bytes per second that the scrub (the background
    *     verification of a node's stored data) reads. The scrub raises its rate if it could not
-   *     otherwise read all data in half of the configured scrub interval
+   *     otherwise read all data in time
    * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
    *     default is enough for 5 TiB a day
    * @param archiveScrubInterval how often the whole backup archive is read to detect corruption

@@ -190,7 +190,7 @@ public record PeerSettings(
    * @param maxSubscribers a limit that applies in two places. An actor system can have at most this
    *     many subscriptions. A peer rejects new subscriptions while at least this many subscribers
    *     are waiting for its next values
-   * @param timeout how long a subscription stays active while no peer answers its requests for new
+   * @param timeout how long a subscription stays active while no peer serves its requests for new
    *     values
    */
   public record Notifications(long bufferBytes, int maxSubscribers, Duration timeout) {

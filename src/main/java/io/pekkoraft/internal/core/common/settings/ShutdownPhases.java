@@ -23,7 +23,7 @@ public record ShutdownPhases(
    * Returns the phases for an actor system. By default, the peers withdraw at the start of the
    * shutdown. If the application includes the library's configuration for the replicated journal or
    * for Pekko Cluster, they withdraw near the end instead, because sharded entities and singletons
-   * may persist events, send commands and hold Pekko Coordination leases until the phase {@code
+   * may persist data, send commands and hold Pekko Coordination leases until the phase {@code
    * cluster-exiting} has completed.
    */
   public static ShutdownPhases of(ActorSystem<?> system) {

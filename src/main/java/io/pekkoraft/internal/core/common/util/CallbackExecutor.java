@@ -118,8 +118,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   /**
-   * Runs {@code work}, and defers starting a task for the callbacks that it submits until it
-   * returns. See {@link RaftDispatchers#withCallbacksTogether}.
+   * Runs {@code work}, and defers starting a task for the callbacks that it submits. See {@link
+   * RaftDispatchers#withCallbacksTogether}.
    */
   static boolean together(BooleanSupplier work) {
     var burst = BURST.get();
@@ -214,8 +214,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private void checkBacklog() {
     if (hasBacklog) {
       var currentTask = current.get();
-      // Start an additional task only if the current task is already running. If it is not, the
-      // dispatcher has no free thread, and further tasks would only pile up.
+      // If the current task has not started yet, the dispatcher has no free thread, and further
+      // tasks would only pile up.
       if (currentTask == null || currentTask.hasStarted) {
         var task = new Task();
         current.set(task);

@@ -81,10 +81,7 @@ public record FormatVersions(int oldest, int newest) {
 
   /**
    * Throws like {@link #require} if {@code version} is newer than this range. Unlike {@code
-   * require}, this method has no lower limit. It is meant for individual records inside a data
-   * directory (the directory in which a node stores its data), such as the table of replica
-   * locations, where the only risk is that this release drops fields that a newer release has
-   * added. Data that is too old is rejected earlier, when the data directory as a whole is checked.
+   * require}, this method has no lower limit.
    */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));

@@ -12,8 +12,8 @@ public final class Slices {
   private Slices() {}
 
   /**
-   * Returns the slice of a persistence id, from 0 to 1023. The id may be qualified with a {@link
-   * Namespace}, which does not affect the slice.
+   * Returns the slice of a qualified persistence id (see {@link Namespace}), from 0 to 1023. The
+   * namespace does not affect the slice.
    */
   public static int sliceOf(String persistenceId) {
     return Math.abs(Namespace.local(persistenceId).hashCode() % COUNT);

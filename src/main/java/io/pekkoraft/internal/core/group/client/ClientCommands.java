@@ -27,8 +27,8 @@ final class ClientCommands {
   private final ClientReads reads;
 
   /**
-   * The commands that have no serial number yet, by arrival number. A command waits here until a
-   * session is open and that session is below its limit of commands in flight.
+   * The commands that have no serial number yet, by arrival number. A command waits here for a
+   * session or for the replies to earlier commands.
    */
   private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 

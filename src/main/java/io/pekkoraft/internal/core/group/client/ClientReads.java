@@ -13,7 +13,7 @@ import org.apache.pekko.pattern.StatusReply;
  * Sends the reads of a {@link RaftClientActor}, and tracks the highest log index that the client
  * has seen in a successful reply. A read with session consistency carries this index, and the peer
  * delays the read until it has applied that index (thesis §6.4). The client therefore sees its own
- * writes, even when it reads from a follower.
+ * successful writes, even when it reads from a follower.
  */
 final class ClientReads {
   private final RequestRetrier requests;

@@ -8,8 +8,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The group, the settings and the dependencies with which a client of a Raft group is created. The
- * transport, the clock and the random numbers are injected, so that tests can replace them.
+ * The group, the settings and the dependencies with which a client of a Raft group is created.
  *
  * @param peers returns the currently known peers of the group. The list may be empty, and more
  *     peers may become known later

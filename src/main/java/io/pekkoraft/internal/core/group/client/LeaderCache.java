@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers which peer a client believes to be the leader, and chooses the peer to which the {@link
- * RequestRetrier} sends the next request.
+ * RequestRetrier} sends the next request that needs the leader.
  *
  * <p>While the leader is unknown, one request at a time is sent as a <em>probe</em> to find it, and
  * the other requests wait. If thousands of requests searched individually, their messages would

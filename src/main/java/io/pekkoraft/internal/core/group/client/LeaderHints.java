@@ -20,7 +20,7 @@ final class LeaderHints {
 
   /**
    * The error message from each peer whose release of the application does not implement the
-   * version of the state machine that the group uses; see {@link MachineVersion}.
+   * version of the state machine that the group needs; see {@link MachineVersion}.
    */
   private final Map<PeerId, String> versionMismatches = new TreeMap<>();
 

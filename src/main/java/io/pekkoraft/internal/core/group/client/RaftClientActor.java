@@ -46,8 +46,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private boolean isSessionClosing;
 
   /**
-   * The time from which the timeout of a new request is counted, in nanoseconds. The time is
-   * initially in the future, to give a starting group time to elect a leader. Once that time has
+   * The time from which the timeout of a new request is counted, in nanoseconds. The time may
+   * initially be in the future, to give a starting group time to elect a leader. Once that time has
    * passed or a leader is known, each new request sets this field to the current time.
    */
   private long startDeadline;

@@ -46,8 +46,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * after every founding member has reported an empty disk in this way. A quorum of reports would not
  * be enough, because the remaining founding members could hold entries that an earlier group has
  * acknowledged. The only exception is a founding member that the placement driver, which assigns
- * replicas to cluster nodes, is moving to another node; see {@link #awaitedFounders}. In the
- * diagram, {@code GroupJoined} is the journal event that makes a peer a member of the group.
+ * replicas to cluster nodes, is moving; see {@link #awaitedFounders}. In the diagram, {@code
+ * GroupJoined} is the journal event that makes a peer a member of the group.
  *
  * <pre>
  *   p1, the lowest id                 p2 and p3
@@ -75,7 +75,7 @@ public final class GroupFormation {
 
   /**
    * The number of rounds of discovery requests after which the peer logs why it belongs to no
-   * group, and stops waiting for founding members that are being moved to another node.
+   * group, and stops waiting for founding members that are being moved.
    */
   private static final int ROUNDS_BEFORE_REPORT = 10;
 

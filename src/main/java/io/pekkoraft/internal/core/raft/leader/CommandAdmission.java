@@ -69,9 +69,9 @@ public final class CommandAdmission {
 
   /**
    * Checks the conditions that do not depend on the command: no leadership transfer is in progress,
-   * the leader can apply its log, the node is open for writes, and the memory limits are not
-   * exceeded. A node is closed for writes, for example, during a planned failover to another
-   * cluster; see {@link PeerContext#whyClosed}.
+   * the leader can apply its log, the group is open for writes on this node, and the memory limits
+   * are not exceeded. A group is closed for writes, for example, during a planned failover to
+   * another cluster; see {@link PeerContext#whyClosed}.
    *
    * @param successor the target of the current leadership transfer; empty if no transfer is in
    *     progress
@@ -87,9 +87,9 @@ public final class CommandAdmission {
     try {
       requireCapacityInLog();
     } catch (Overloaded full) {
-      // If the state cannot be serialized, report that fault instead of the overload. Only a
-      // snapshot can shorten a full log, and no snapshot can succeed with this fault, so the client
-      // must not be advised to wait.
+      // If the state cannot be serialized, report that fault instead of the overload. No snapshot
+      // can succeed with this fault, so the client must not be advised to wait for the next
+      // snapshot.
       throw stateFault.refusal(state.group()).map(RaftException.class::cast).orElse(full);
     }
   }
@@ -202,8 +202,8 @@ public final class CommandAdmission {
 
   /**
    * Returns whether the leader may append an entry for the state machine's timers, such as an entry
-   * that fires a timer. This is the case if the node is open for writes and the limits on unwritten
-   * bytes and on the log's size are not exceeded.
+   * that fires a timer. This is the case if the group is open for writes on this node and the
+   * limits on unwritten bytes and on the log's size are not exceeded.
    */
   public boolean hasCapacityInLog() {
     try {
@@ -219,8 +219,7 @@ public final class CommandAdmission {
   /**
    * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size}, or if
    * this peer has used up its share of the memory budget. That budget limits the logs of all peers
-   * on the node together. Only a snapshot lets the peer discard entries, so these limits can be
-   * reached when a snapshot is slow or fails.
+   * on the node together. These limits can be reached when a snapshot is slow or fails.
    */
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();

@@ -201,8 +201,8 @@ public final class FollowerTracker {
   }
 
   /**
-   * Makes {@code follower} count as not recently heard. Called when a message shows that the
-   * follower now runs as another incarnation, that is, with another disk.
+   * Makes {@code follower} count as not recently heard. Called when a message arrives from another
+   * incarnation of the follower, that is, from the follower with another disk.
    */
   public void countAsSilent(PeerId follower) {
     var before = recentlyHeardSince() - 1;
@@ -273,8 +273,8 @@ public final class FollowerTracker {
 
   /**
    * Returns the peers that could store a new entry now, provided that their disks have room: the
-   * leader, and the followers that have answered within the maximum election timeout and are not
-   * waiting for a snapshot.
+   * leader, and the followers that have not been silent for longer than the maximum election
+   * timeout and are not waiting for a snapshot.
    */
   public Set<PeerId> ableToAppend() {
     var peers = new TreeSet<>(Set.of(state.id()));
@@ -291,8 +291,8 @@ public final class FollowerTracker {
 
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
-   * when other voters fail. Called on each heartbeat tick. If a voter has answered since the
-   * previous tick, its silence at the previous tick shows how late the answer was. This method
+   * when other voters fail. Called on each heartbeat tick. If a voter's silence is shorter than at
+   * the previous tick, its silence at the previous tick shows how late its answer was. This method
    * passes that silence to {@link LeaderContact#followerAnswered}, which can extend the election
    * timeout so that equally late answers arrive in time.
    */

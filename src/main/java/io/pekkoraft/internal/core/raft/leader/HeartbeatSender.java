@@ -26,8 +26,9 @@ import java.util.TreeSet;
  * bypass large entries on a slow link, or to stay on time when the timer's message is delayed in a
  * full mailbox.
  *
- * <p>A busy leader may <em>defer</em> its slowest followers, which then receive new entries only
- * with the next heartbeat, so that they write fewer and larger batches (see {@link QuorumFirst}).
+ * <p>A busy leader may <em>defer</em> its slowest followers, which then normally receive new
+ * entries only with the next heartbeat, so that they write fewer and larger batches (see {@link
+ * QuorumFirst}).
  */
 public final class HeartbeatSender {
   private final PeerContext context;

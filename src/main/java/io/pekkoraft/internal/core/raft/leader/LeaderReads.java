@@ -36,13 +36,13 @@ public final class LeaderReads {
   private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   /**
-   * The load at which a heartbeat round for reads is sent only to as many followers as a quorum
+   * The load at which a heartbeat round for reads may be sent to only as many followers as a quorum
    * needs, which saves CPU time. The load is the number of reads in this round and the previous
    * round together.
    *
    * <p>Under a lower load, latency matters more. The round is then sent to every follower that is
    * not <em>deferred</em>, and the fastest replies confirm it. A deferred follower is a slow
-   * follower to which a busy leader sends new entries only with the next periodic heartbeat (see
+   * follower to which a busy leader normally sends new entries only with the next heartbeat (see
    * {@code QuorumFirst}).
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;

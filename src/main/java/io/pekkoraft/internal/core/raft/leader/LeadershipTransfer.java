@@ -28,9 +28,9 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Transfers leadership from this leader to another voter, the <em>transfer target</em> ({@code
- * successor} in the code), one transfer at a time (thesis §3.10). A transfer is requested by an
- * operator, or started by the leader itself, for example before it stops. The group then does not
- * have to wait for an election timeout.
+ * successor} in the code), one transfer at a time (thesis §3.10). A transfer is started on request,
+ * or by the leader itself, for example before it stops. The group then does not have to wait for an
+ * election timeout.
  *
  * <p>During a transfer, the leader accepts no commands and brings the target's log up to date. It
  * then sends {@code TimeoutNow}, which makes the target start an election at once. The leader

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 /**
  * Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership when no
  * target was specified. The choice depends on the reason for the transfer. A leader that has to
- * give up leadership needs the {@linkplain #best voter that is best able to take over}, whereas the
- * configured leader priorities name a {@linkplain #preferredIfDue preferred leader}.
+ * give up leadership usually chooses the {@linkplain #best voter that is best able to take over},
+ * whereas the configured leader priorities name a {@linkplain #preferredIfDue preferred leader}.
  *
  * <p>The leader's <em>features</em> can object to a peer. A feature ({@link PeerFeature}) is
  * functionality beyond the Raft paper, such as checking the state machine versions of the

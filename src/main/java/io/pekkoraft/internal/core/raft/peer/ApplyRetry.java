@@ -11,11 +11,11 @@ import java.util.Optional;
 
 /**
  * Tracks a committed entry that the peer has failed to apply, for example because the command
- * cannot be deserialized, and schedules retries with a backoff. The peer applies no later entry
- * until the failed entry succeeds or is skipped.
+ * cannot be deserialized, and schedules retries with a backoff. While the entry keeps failing, the
+ * peer applies no later entry.
  *
- * <p>Meanwhile the peer votes and replicates as usual. If no peer can apply the entry, an operator
- * has to skip it, and the group must still be able to commit the {@code SKIP} entry that records
+ * <p>Meanwhile the peer votes and replicates as usual. If no peer can apply the entry, the entry
+ * has to be skipped, and the group must still be able to commit the {@code SKIP} entry that records
  * this decision.
  */
 public final class ApplyRetry {

@@ -69,8 +69,8 @@ public final class LeaderContact {
   }
 
   /**
-   * Records a message from the leader of the current term. The time since the previous message from
-   * the same leader is recorded as a delay.
+   * Records a message from the leader of the current term. The time since that leader's previous
+   * message in this term is recorded as a delay.
    */
   public void heard(PeerId leader) {
     var sender = new Sender(state.term(), leader);

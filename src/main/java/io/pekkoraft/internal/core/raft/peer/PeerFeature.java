@@ -80,7 +80,7 @@ public interface PeerFeature {
 
   /**
    * Returns whether the leader should prefer other voters to {@code follower} when it chooses the
-   * target of a leadership transfer. Unlike {@link #whyUnfit}, this does not rule the follower out.
+   * target of a leadership transfer.
    */
   default boolean avoidsAsLeader(PeerId follower) {
     return false;

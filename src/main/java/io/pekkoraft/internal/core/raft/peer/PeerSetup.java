@@ -72,10 +72,10 @@ public record PeerSetup(
    *     each call
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
-   * @param whyClosed supplies the reason why the peer's group is closed for writes on this node, or
-   *     empty if it is open. A group is closed so that another cluster can take over, for example
-   *     in a planned failover. While the group is closed, a leader appends no commands, and does
-   *     not fire the timers that the state machine has started. Heartbeats and elections continue
+   * @param whyClosed supplies a reason from outside the peer why a leader must not append commands
+   *     or fire the timers that the state machine has started, or empty if there is no such reason.
+   *     For example, a group is closed for writes so that another cluster can take over in a
+   *     planned failover
    * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(

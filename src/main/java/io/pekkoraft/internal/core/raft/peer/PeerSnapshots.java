@@ -264,7 +264,7 @@ public final class PeerSnapshots {
    * Starts to take a snapshot outside the regular schedule, for example because a follower needs a
    * snapshot and the one in effect is unreadable or too old. Does nothing if the entry at {@code
    * index} is not applied yet, a snapshot is already being taken, the last attempt failed recently,
-   * or a command is being skipped (an operator has asked the group not to apply it).
+   * or a command is being skipped (the group has been asked not to apply it).
    *
    * @param index the index of an entry that the snapshot must include
    * @return true if the peer has started to take the new snapshot
@@ -323,8 +323,8 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Handles the result of taking a snapshot. A successful snapshot is put into effect, and the
-   * entries that it includes are discarded from memory. After a failure, the next attempt is
+   * Handles the result of taking a snapshot. A successful snapshot is normally put into effect, and
+   * the entries that it includes are discarded from memory. After a failure, the next attempt is
    * delayed. A client that requested the snapshot receives the result.
    */
   public void onTakeResult(TakeResult result) {
@@ -450,8 +450,7 @@ public final class PeerSnapshots {
    *
    * <p>A leader's log is limited to {@code max-log-size}, but a follower's log may grow to twice
    * that size. Without this reserve, a group in which no peer can apply a command could not
-   * replicate the {@code SKIP} entry with which an operator makes all peers continue without that
-   * command.
+   * replicate the {@code SKIP} entry that makes all peers continue without that command.
    */
   public boolean mustRejectEntries() {
     return (cannotApply() || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())

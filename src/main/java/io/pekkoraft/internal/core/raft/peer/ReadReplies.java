@@ -90,7 +90,7 @@ public final class ReadReplies {
    * <p>If this peer had not applied the requested index when the read arrived, the read has already
    * waited for the ReadIndex protocol (thesis §6.4). After that wait, this peer has applied every
    * index that a client can have received before it sent the read. If the index is still not
-   * applied, it therefore comes from another group, or this group has lost data.
+   * applied, it may come from another group, or this group may have lost data.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast

@@ -8,13 +8,13 @@ import java.util.Optional;
 /**
  * Records that a peer cannot take usable snapshots, because the state of its state machine does not
  * survive serialization: the state cannot be written, cannot be read back, or is read back as a
- * different state. Only a change to the application can correct the cause, so the peer's status and
- * errors must not suggest waiting.
+ * different state. Only the application can correct the cause, so the peer's status and errors must
+ * not suggest waiting.
  *
- * <p>The peer keeps serving requests until its log runs out of memory. It <em>verifies</em> each
- * new snapshot by reading it back, and discards log entries only after that. Its last snapshot and
- * its log therefore still contain everything that was acknowledged, and a corrected release of the
- * application rebuilds the state from them.
+ * <p>The peer keeps serving requests. It <em>verifies</em> each new snapshot by reading it back,
+ * and discards log entries only after that. Its last snapshot and its log therefore still contain
+ * everything that was acknowledged, and a corrected release of the application rebuilds the state
+ * from them.
  */
 public final class StateFault {
   private final PeerSnapshots snapshots;

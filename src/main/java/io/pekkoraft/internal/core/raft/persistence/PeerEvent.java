@@ -29,8 +29,8 @@ public sealed interface PeerEvent {
   record PeerCreated(Incarnation incarnation) implements PeerEvent {}
 
   /**
-   * The group {@code reportingGroup} has reported an incarnation mismatch: the group has a member
-   * with this peer's name, but has recorded a different incarnation for that member (see {@link
+   * The group {@code reportingGroup} has reported an incarnation mismatch: the group knows a peer
+   * with this peer's name, but has recorded a different incarnation for it (see {@link
    * PeerCreated}). This peer has therefore lost or replaced the journal with which it joined the
    * group.
    */
@@ -46,8 +46,8 @@ public sealed interface PeerEvent {
   record GroupJoined(GroupId group, Configuration initialConfiguration) implements PeerEvent {}
 
   /**
-   * An operator has made this peer the only member of a new group, in order to recover from the
-   * loss of a quorum. The peer keeps its log, but the configuration entries in the log are ignored.
+   * This peer has been made the only member of a new group. The peer keeps its log, but the
+   * configuration entries in the log are ignored.
    */
   record GroupForced(PeerIdentity identity) implements PeerEvent {}
 
@@ -70,7 +70,7 @@ public sealed interface PeerEvent {
   record VoteCast(Term term, PeerId candidate) implements PeerEvent {}
 
   /**
-   * The peer has promised a leader not to help elect another leader for the duration of the
+   * The peer may have promised a leader not to help elect another leader for the duration of the
    * leader's lease (thesis §6.4.1). The event is stored because the peer must keep this promise
    * after a restart.
    *
@@ -116,10 +116,10 @@ public sealed interface PeerEvent {
 
   /**
    * Records whether the journal contains everything that the peer has acknowledged. A peer whose
-   * journal may have lost such data is <em>incomplete</em>, and does not vote until a leader has
-   * sent it the missing entries. {@link PeerPersistence} repeats this event after each {@link
-   * Compacted} event, unless the value is the initial one, so that the information survives the
-   * deletion of older events.
+   * journal may have lost such data is <em>incomplete</em>, and does not vote while it is
+   * incomplete. {@link PeerPersistence} repeats this event after each {@link Compacted} event,
+   * unless the value is the initial one, so that the information survives the deletion of older
+   * events.
    *
    * @param journalLoss the journal's loss marker at the time of this event. The journal changes
    *     this number whenever it detects that it has lost acknowledged writes. It is 0 if the

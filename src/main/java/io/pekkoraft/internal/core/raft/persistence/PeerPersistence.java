@@ -91,7 +91,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    * Sets which log entries the journal retains even though a snapshot includes them. Retained
    * entries let a leader bring a follower up to date without sending it a snapshot.
    *
-   * @param after only the entries after this index are retained, up to a total size of {@code
+   * @param after the entries after this index are retained, up to a total size of {@code
    *     keepBytes}. Normally, this is an index up to which all peers have stored the log
    * @param pinnedAfter the index after which a follower that is catching up from a snapshot needs
    *     the entries, or empty if no follower needs such entries
@@ -101,8 +101,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter, long pinBytes)
       implements Command {
     /**
-     * Retains all entries, up to {@code keepBytes}. This value applies until the peer learns which
-     * entries the other peers have stored.
+     * Retains all entries, up to {@code keepBytes}. This value applies until the peer requests a
+     * different one.
      */
     static final Retain ALL = unpinned(LogIndex.ZERO);
 

@@ -105,9 +105,9 @@ public final class RecoveredState {
   }
 
   /**
-   * Applies a {@code GroupForced} event, with which an operator has made this peer the only member
-   * of a new group. Replaces the configuration in the snapshot's metadata, and replaces the
-   * configuration entries of the log with {@code CLOCK} entries, which carry no command.
+   * Applies a {@code GroupForced} event, which makes this peer the only member of a new group.
+   * Replaces the configuration in the snapshot's metadata, and replaces the configuration entries
+   * of the log with {@code CLOCK} entries, which carry no command.
    */
   private void applyGroupForced(PeerIdentity forcedIdentity) {
     identity = Optional.of(forcedIdentity);

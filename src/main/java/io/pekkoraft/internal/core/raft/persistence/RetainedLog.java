@@ -117,9 +117,9 @@ final class RetainedLog {
       lastCompaction = sequenceNr;
       compact(compacted.base());
     } else if (event instanceof GroupForced) {
-      // An operator has made this peer the only member of a new group. Do not send the stored
-      // entries to followers, because they contain the configurations of the group to which the
-      // peer belonged before.
+      // This peer has become the only member of a new group. Do not send the stored entries to
+      // followers, because they contain the configurations of the group to which the peer belonged
+      // before.
       released = released.max(last);
     }
   }
@@ -139,11 +139,10 @@ final class RetainedLog {
         terms.put(first.plus(slot), entries.term(slot));
       }
     }
-    // A SKIP entry makes all peers skip an earlier command, at an operator's request. Stop reading
-    // the SKIP entry and all earlier entries from the journal for followers. The journal is read
-    // one page of entries at a time, so a follower could otherwise apply the command before it
-    // receives the SKIP entry. A follower that needs entries that are no longer in memory then
-    // receives a snapshot instead.
+    // A SKIP entry makes all peers skip an earlier command. Stop reading the SKIP entry and all
+    // earlier entries from the journal for followers. The journal is read one page of entries at a
+    // time, so a follower could otherwise apply the command before it receives the SKIP entry. A
+    // follower that needs entries that are no longer in memory then receives a snapshot instead.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();

@@ -17,8 +17,8 @@ import java.util.function.BiFunction;
  * each snapshot.
  *
  * <p>In the layout below, the number after a field's name is its size in bytes. Three fields are
- * log indexes: {@code restored-at} (the last restore from a backup or loss-of-quorum recovery, if
- * there was one), {@code last-published} (the last command that published values to subscribers
+ * log indexes: {@code restored-at} (where the group last started over, for example after a restore
+ * from a backup), {@code last-published} (the last command that published values to subscribers
  * with {@code Effect.Builder.thenPublish}) and {@code started-at} (the command that started the
  * timer).
  *

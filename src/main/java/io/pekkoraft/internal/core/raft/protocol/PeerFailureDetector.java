@@ -43,8 +43,7 @@ public interface PeerFailureDetector {
   /**
    * Sends a {@link PeerDown} to {@code self} when {@code peer} is known to have stopped running
    * with this uid. If that is already known, the message is sent immediately. A peer on another
-   * node counts as stopped only when that node's process has exited. Previous watches remain
-   * active.
+   * node counts as stopped only when that node itself has stopped. Previous watches remain active.
    *
    * <p>The detector does not report a peer merely because it is slow or unreachable. The caller
    * must nevertheless tolerate a false report, and a report that is repeated.

@@ -188,7 +188,8 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param round the number of the leader's current heartbeat round, which the reply repeats.
    *     Replies from a quorum prove that the sender was still the leader when that round began
    * @param leaseNanos the duration of the leader's lease in nanoseconds, or 0 if leases are
-   *     disabled. For this long, the follower must not help to elect another leader (thesis §6.4.1)
+   *     disabled. For this long, the follower normally does not help to elect another leader
+   *     (thesis §6.4.1)
    */
   record AppendEntries(
       PeerId from,

@@ -28,8 +28,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * when its election timer expires (§5.2). A follower also installs the leader's snapshots and
  * serves reads. Like every role, it answers candidates according to the rules in {@link Role}.
  *
- * <p>The leader numbers its heartbeats in <em>heartbeat rounds</em>, and each reply repeats the
- * number. Replies from a quorum prove to the leader that it had not been deposed when the round
+ * <p>The leader numbers its heartbeats in <em>heartbeat rounds</em>, and a reply normally repeats
+ * the number. Replies from a quorum prove to the leader that it had not been deposed when the round
  * began. The leader relies on this for reads (thesis §6.4).
  */
 final class Follower extends Role {
@@ -67,9 +67,10 @@ final class Follower extends Role {
   }
 
   /**
-   * Starts the election timer, unless it is already running. A peer enters this role anew whenever
-   * it sees a newer term. If that restarted the timer, a candidate that cannot win could prevent
-   * all other peers from starting an election, by requesting votes in ever newer terms.
+   * Starts the election timer, unless it is already running. A peer enters this role anew when it
+   * adopts another peer's newer term. If that restarted the timer, a candidate that cannot win
+   * could prevent all other peers from starting an election, by requesting votes in ever newer
+   * terms.
    */
   @Override
   Role start() {

@@ -144,8 +144,8 @@ final class OtherHandlers {
   }
 
   /**
-   * Fails the peer on an unexpected recovery result. Recovery loads the peer's stored state only
-   * once, and completes before the first role starts.
+   * Fails the peer on an unexpected recovery result. Recovery happens only once, and completes
+   * before the first role starts.
    */
   private Role onRecovered(SelfMessage recovered) {
     throw new IllegalStateException(

@@ -21,11 +21,10 @@ import org.apache.pekko.serialization.Serializers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deserializes the application's values, such as commands and events. It returns the same results
- * and throws the same errors as Pekko Serialization, with one exception: it can also read
- * PCollections types from the {@code jackson-cbor} data of {@code CborSerializable} classes (see
- * {@link CborValueSerializer#deserialize}). It is faster than Pekko for values that are serialized
- * with Jackson. There is one instance for each actor system. Thread-safe.
+ * Deserializes the application's values, such as commands and events. {@link #read} returns the
+ * same results and throws the same errors as Pekko Serialization, but it can also read PCollections
+ * types from the {@code jackson-cbor} data of {@code CborSerializable} classes (see {@link
+ * CborValueSerializer#deserialize}). There is one instance for each actor system. Thread-safe.
  *
  * <p>For each value, Pekko's Jackson serializers look up the value's class by name and check that
  * the class is allowed, which takes longer than parsing a small value. The outcome of both steps

@@ -13,8 +13,8 @@ import java.nio.file.Path;
  * class splits the content into checksummed blocks, syncs the file at regular intervals, and gives
  * the file its final name in {@link #commitAs}.
  *
- * <p>If a write or a sync fails, the file is deleted, because the operating system may have dropped
- * the data and may nevertheless report the next sync as successful.
+ * <p>If a write or a sync of the content fails, the file is deleted, because the operating system
+ * may have dropped the data and may nevertheless report the next sync as successful.
  */
 final class PartialSnapshotFile {
   private final FileAccess files;

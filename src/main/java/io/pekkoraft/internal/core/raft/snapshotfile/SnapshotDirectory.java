@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * Read-only access to the snapshot directory of a Raft peer. Unlike {@link FileSnapshotStorage},
  * this class neither locks nor changes the directory. The command-line tools use it to inspect the
- * snapshots of a stopped node, and a running node uses it to verify snapshot files.
+ * snapshots of a stopped node, and a running node uses it to read snapshot files.
  */
 public final class SnapshotDirectory {
   private SnapshotDirectory() {}

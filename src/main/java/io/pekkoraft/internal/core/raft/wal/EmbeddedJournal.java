@@ -24,8 +24,7 @@ final class EmbeddedJournal extends DirectJournal {
    * The prefix of the persistence ids of Raft peers. After the journal has lost acknowledged
    * writes, the recovery of all other actors fails until an operator confirms that they may
    * continue with the remaining events ({@link WalExtension#acceptLoss}). Peers are exempt from
-   * that rule, because they check {@link WalExtension#lastLoss} themselves. A peer that has lost
-   * data does not vote until its leader has sent it the missing data.
+   * that rule, because they check {@link WalExtension#lastLoss} themselves.
    */
   private static final String REPLICATED_ID_PREFIX = "raft|";
 

@@ -52,8 +52,8 @@ final class EventReplay implements AutoCloseable {
    * Reads the next event. If this method throws because of missing or corrupt events, the next call
    * continues after those events.
    *
-   * @return the event, or empty if the event with this sequence number could not be serialized, so
-   *     that the journal stored only a placeholder ({@link LogRecord.Kind#REJECTED})
+   * @return the event, or empty if the journal rejected the event with this sequence number, and
+   *     stored only a placeholder ({@link LogRecord.Kind#REJECTED})
    * @throws WalException if the event is missing or corrupt, or was deleted during the replay
    */
   Optional<WalEvent> next() throws IOException {

@@ -27,10 +27,10 @@ import scala.concurrent.BlockContext;
  * could not know whether its write is on disk. The queue needs no size limit, because a persistent
  * actor has only one write in progress at a time.
  *
- * <p>After an I/O failure, all further writes are rejected. The state of the disk after a failed
- * sync is unknown, and a later successful sync does not prove that the earlier bytes are durable.
- * Those bytes have to be read and checked again, which happens when {@link ReopeningWal} reopens
- * the WAL.
+ * <p>After a write to the disk has failed, all further writes are rejected. The state of the disk
+ * after a failed sync is unknown, and a later successful sync does not prove that the earlier bytes
+ * are durable. Those bytes have to be read and checked again, which happens when {@link
+ * ReopeningWal} reopens the WAL.
  *
  * <p>Lock order: a commit holds {@link #commitLock} while it acquires the monitors of {@link
  * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. Queuing a write acquires only {@link

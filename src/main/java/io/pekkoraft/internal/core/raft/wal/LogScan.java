@@ -27,9 +27,8 @@ import java.util.function.Consumer;
  *       they are ignored. They are either an <em>interrupted write</em> or old data, because the
  *       log reuses the files of earlier segments.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
- *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
- *       journal still opens, and records the loss in the manifest. However, if no valid segment is
- *       left, the loss counts as damage.
+ *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. However,
+ *       if no valid segment is left, the loss counts as damage.
  *   <li>If the bytes are before the recorded end of a sealed segment (any segment except the
  *       newest), or a valid batch follows them, they are <em>damage</em>, which prevents the
  *       journal from opening. A crash cannot cause damage, because each batch is synced before the

@@ -297,8 +297,7 @@ final class SegmentedLog implements AutoCloseable {
   /**
    * Records in the manifest that an operator has accepted the most recent loss of acknowledged
    * writes. Until then, the recovery of the application's persistent actors fails. Afterward, they
-   * recover from the remaining events. Raft peers do not wait for the operator, because they detect
-   * the loss themselves and receive the missing data from their leader.
+   * recover from the remaining events.
    */
   synchronized void acceptLoss() throws IOException {
     save(manifest.withLossAccepted());

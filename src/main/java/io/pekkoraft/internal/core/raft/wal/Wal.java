@@ -69,8 +69,8 @@ final class Wal implements AutoCloseable {
    * @throws WalException.NotOpened if another process or actor system has the directory open, or
    *     its files cannot be read or written
    * @throws WalException.Damaged if acknowledged writes are missing. However, if {@code failed} is
-   *     empty and only the most recent writes are missing, the WAL opens and records the loss (see
-   *     {@link #lastLoss})
+   *     empty and only the most recent writes are missing, the WAL may instead open and record the
+   *     loss (see {@link #lastLoss})
    */
   static Wal open(
       WalSettings settings,

@@ -165,7 +165,7 @@ public final class WalExtension implements Extension {
    *
    * @throws WalException.NotOpened if the directory cannot be used
    * @throws WalException.Damaged if acknowledged writes cannot be recovered. If only the newest
-   *     writes are missing, the WAL opens and records the loss (see {@link #lastLoss})
+   *     writes are missing, the WAL may instead open and record the loss (see {@link #lastLoss})
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static void open(ClassicActorSystemProvider system) {

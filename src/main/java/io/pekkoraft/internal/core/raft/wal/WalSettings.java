@@ -9,7 +9,8 @@ import java.nio.file.Path;
  * Persistence plugin in which Raft peers store their terms, votes and log entries by default.
  *
  * @param directory the absolute path of the directory that contains the journal's files
- * @param segmentBytes the size of each of the files into which the WAL is split, in bytes
+ * @param segmentBytes the size of a segment, in bytes. Segments are the files into which the WAL is
+ *     split
  */
 record WalSettings(Path directory, int segmentBytes) {
 

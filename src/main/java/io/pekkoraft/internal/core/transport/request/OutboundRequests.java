@@ -36,11 +36,12 @@ import org.jspecify.annotations.Nullable;
  * members) and services of other nodes, tracks them while they are in flight, and completes their
  * futures with a reply or an error. {@link InboundRequests} is the receiving side.
  *
- * <p>The type of an error shows whether the request may have taken effect. For example, a request
- * fails with {@link NotLeader} if there is no connection to the node, and with {@link Overloaded}
- * if the send queue is full. In both cases the request was not sent, and is safe to retry. If the
- * node becomes unreachable after a request was sent, the request fails with {@link OutcomeUnknown}.
- * The number of requests in flight is limited. Thread-safe.
+ * <p>If a request expects a {@link StatusReply}, the type of an error shows whether the request may
+ * have taken effect. For example, such a request fails with {@link NotLeader} if there is no
+ * connection to the node, and with {@link Overloaded} if the send queue is full. In both cases the
+ * request was not sent, and is safe to retry. If the node becomes unreachable after such a request
+ * was sent, the request fails with {@link OutcomeUnknown}. The number of requests in flight is
+ * limited. Thread-safe.
  */
 public final class OutboundRequests {
   private final Scheduler scheduler;

@@ -57,8 +57,8 @@ final class OutboundConnection {
   /**
    * Returns true if there is a connection and its queue has room for a message of the given stream.
    * A stream is a sequence of messages that keep their order within the connection, such as the log
-   * replication of one Raft group. If there is no connection, this method returns false, and starts
-   * a connection attempt unless the backoff prevents that.
+   * replication of one Raft group. If there is no connection, this method returns false, and may
+   * start a connection attempt.
    *
    * @param isUrgent whether the message should be sent ahead of other streams; see {@link
    *     SendQueue}
@@ -139,8 +139,8 @@ final class OutboundConnection {
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
-      // Reconnect immediately. If the other node has stopped, the attempt is refused, which lets
-      // ProcessEndDetector notice the stop before a ping times out.
+      // Reconnect immediately, because a refused attempt can reveal early that the other node has
+      // stopped.
       connect();
     }
   }

@@ -177,8 +177,8 @@ final class JournalWrite {
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
         // Otherwise the write is large (Workload.LARGE_WRITE), so complete it on the plugin's
-        // executor. Pekko sends a separate reply for each event. Sending that many replies would
-        // block the completing thread, which also runs Raft peers.
+        // executor. Each event has its own reply. Sending many replies would block the completing
+        // thread, which also runs Raft peers.
       } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }

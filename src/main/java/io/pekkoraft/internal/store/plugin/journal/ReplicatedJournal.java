@@ -33,8 +33,8 @@ final class ReplicatedJournal extends DirectJournal {
   private final SequenceGaps gaps;
 
   /**
-   * Runs the calls for each persistence id one at a time. This is necessary because a restarted
-   * actor may ask for its highest sequence number while its last write is still in flight.
+   * Orders calls for the same persistence id. This is necessary because a restarted actor may ask
+   * for its highest sequence number while its last write is still in flight.
    */
   private final CallOrder order;
 
@@ -89,9 +89,9 @@ final class ReplicatedJournal extends DirectJournal {
                           if (toSequenceNr < Long.MAX_VALUE) {
                             // Fail the deletion if the stored events do not reach toSequenceNr
                             // (apart from the gaps recorded in SequenceGaps), for example because a
-                            // restore from a backup has lost the latest events. An actor deletes
-                            // events because a snapshot replaces them. If that snapshot was lost
-                            // too, the actor needs the remaining events to recover.
+                            // restore from a backup has lost the latest events. The snapshot that
+                            // replaces the events to be deleted may have been lost too, and the
+                            // actor then needs the remaining events to recover.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,

@@ -69,8 +69,7 @@ final class CurrentStates {
 
   private Source<Entry, NotUsed> missed() {
     return changed()
-        // These entries were written after the query started. A state with revision 1 therefore did
-        // not exist at the start, and was not missed.
+        // A state with revision 1 was created after the query started, so it was not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
         // Collect all ids before loading the first state, so that a slow consumer does not give

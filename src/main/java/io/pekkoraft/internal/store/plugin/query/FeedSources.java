@@ -42,8 +42,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * the second-to-last share one. If an event has kept its offset from a migrated journal of another
  * kind, all parts except the last share one (see {@link Offsets#ofPart}).
  *
- * <p>If a projection runs the stream, the stream also reports to the projection's {@link
- * QueryObserver}.
+ * <p>If a projection runs a stream that reads feeds, the stream also reports to the projection's
+ * {@link QueryObserver}.
  */
 public record FeedSources(PluginStore store) {
   private static final int IDS_PER_PAGE = 1000;

@@ -33,9 +33,9 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  */
 public interface QueryObserver extends Attributes.Attribute {
   /**
-   * Called for each query while the stream is being materialized. If several queries are
-   * materialized together, for example in a merge, this method is called for all of them before any
-   * of them calls {@link #starts} or {@link #sharesOf}.
+   * Called while the stream is being materialized. If several queries are materialized together,
+   * for example in a merge, all these calls come before the first call of {@link #starts} or {@link
+   * #sharesOf}.
    */
   void opens(FeedQuery query);
 
@@ -56,7 +56,7 @@ public interface QueryObserver extends Attributes.Attribute {
    * first started to read the feed. The value 0 hides no entity. The query reads nothing until the
    * result is available.
    *
-   * <p>If an operator deleted a whole entity (with the command {@code delete-entity} or {@code
+   * <p>If a whole entity was removed (for example with the command {@code delete-entity} or {@code
    * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
    * #reachesGap} for them. The store may physically remove deleted events in several steps, so a
    * new projection could otherwise receive the entity's last events without its first ones.

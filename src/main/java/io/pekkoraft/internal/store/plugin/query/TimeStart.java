@@ -27,12 +27,11 @@ import java.util.concurrent.CompletionStage;
  * store assigns contains a time. After a clock fault, that time may be ahead of the actual time of
  * the write, so the start time cannot simply be converted into an offset.
  *
- * <p>Not all entries that the query reads belong to the result, for two reasons. First, clocks may
- * have been set back, so that a write with a higher offset can have an earlier timestamp. Each
- * event group (a Raft group that stores a share of the entities) therefore reports the ranges of
- * offsets that it assigned at or after the start time. Second, these ranges do not describe the
- * entries that were imported from another journal or event store, so those entries are selected by
- * their timestamps.
+ * <p>Not all entries that the query reads belong to the result. For example, clocks may have been
+ * set back, so that a write with a higher offset can have an earlier timestamp. Each event group (a
+ * Raft group that stores a share of the entities) therefore reports the ranges of offsets that it
+ * assigned at or after the start time. These ranges do not describe the entries that were imported
+ * from another journal or event store, so those entries are selected by their timestamps.
  *
  * @param ranges the reply of each event group that stores slices of the query's feeds (the
  *     sequences of entries that it reads), by group number

@@ -247,10 +247,9 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * Resets the sequence number, the revision or both, so that they start at 1 again. The
    * corresponding events or durable state must already have been deleted.
    *
-   * <p>The store normally retains deleted data until the projections have processed it, and a reset
-   * would make retained events visible again. The method therefore first waits for those
-   * projections. The stage fails with an {@link IllegalStateException} if they have not processed
-   * the data within the timeout.
+   * <p>The method first waits for the projections that have yet to process that data. The stage
+   * fails with an {@link IllegalStateException} if they have not processed the data within the
+   * timeout.
    */
   public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
     if (!sequenceNr && !revision) {

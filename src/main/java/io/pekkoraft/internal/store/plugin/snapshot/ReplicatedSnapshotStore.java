@@ -109,9 +109,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
     var id = store.namespace().qualify(metadata.persistenceId());
-    // Require that the stored events reach the snapshot's sequence number, apart from numbers that
-    // are known to have no event (see SequenceGaps). If the store has lost events, a snapshot that
-    // is ahead of them would hide the loss.
+    // A snapshot must not be ahead of events that the store has lost, because it would hide the
+    // loss (see SequenceGaps).
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
     var repairedAt = store.repairs().of(sender(), id);
     // Start serializing without waiting for earlier calls, because a classic actor may mutate its

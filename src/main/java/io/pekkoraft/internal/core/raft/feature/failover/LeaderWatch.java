@@ -19,8 +19,7 @@ import java.util.OptionalLong;
  * its {@code PeerFailureDetector} to watch the leader. When the detector reports that the leader
  * has stopped, the follower waits until its lease promise (its promise to the leader not to vote
  * for a limited time) has expired, and then shortens its timeout through {@link StaggeredElection}.
- * The detector does not report a leader that is only slow or disconnected, so in that case the
- * follower relies on its normal election timer.
+ * If the leader may only be slow or disconnected, the follower relies on its normal election timer.
  */
 public final class LeaderWatch implements PeerFeature {
   private final PeerContext context;

@@ -175,8 +175,8 @@ public final class StateRoundTrips implements PeerFeature {
 
   /**
    * Records that the state cannot be restored, and logs an error unless the fault is already known.
-   * The {@link SnapshotWriter} sends this message after a failed round trip, and also when a
-   * snapshot has failed because of the state.
+   * The {@link SnapshotWriter} sends this message when a round trip or a snapshot has failed
+   * because of the state.
    */
   private void onNotRestorable(NotRestorable result) {
     var wasKnown = fault.problem().isPresent();

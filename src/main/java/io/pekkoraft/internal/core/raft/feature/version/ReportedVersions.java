@@ -57,9 +57,8 @@ final class ReportedVersions {
 
   /**
    * Returns the last report of {@code follower}. Returns empty if there is no report, if the
-   * follower has been removed, or if the leader has since restarted replication to the follower,
-   * which it does when the follower may have lost its data (see {@link
-   * FollowerTracker#isOutdatedRound}).
+   * follower has been removed, or if the leader has since restarted replication to the follower
+   * (see {@link FollowerTracker#isOutdatedRound}).
    */
   private Optional<Report> reportOf(PeerId follower) {
     return Optional.ofNullable(reports.get(follower))

@@ -36,7 +36,7 @@ import java.util.function.UnaryOperator;
  * <p>All peers must reach the same state, so the applier distinguishes two kinds of failure. A
  * deterministic exception of the command handler occurs on every peer, so the entry counts as
  * applied and the client receives the error. A failure that may be specific to this peer, such as a
- * missing serializer, stops the applier at that entry; see {@link FailedEntry}.
+ * command that cannot be deserialized, stops the applier at that entry; see {@link FailedEntry}.
  *
  * <p>The comments in this class use the following terms:
  *

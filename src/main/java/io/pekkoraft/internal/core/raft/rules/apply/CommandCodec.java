@@ -81,8 +81,8 @@ public interface CommandCodec {
   /**
    * A serialized value, together with the result of deserializing it again.
    *
-   * @param readBack the object that was deserialized from {@code bytes}, or null if the check was
-   *     skipped. {@code PekkoCommandCodec} skips it for the library's own types
+   * @param readBack the object that was deserialized from {@code bytes}, or null if the bytes
+   *     needed no check
    */
   record Encoded(Bytes bytes, @Nullable Object readBack) {}
 }

@@ -19,8 +19,8 @@ import java.util.function.BooleanSupplier;
  * returns) specifies, and enforces the limits on timers. A timer is part of the replicated state,
  * and holds a command that the group applies when the timer fires.
  *
- * <p>An effect that exceeds a limit is rejected, although its command stays in the log. All peers
- * must reject the same effects, so the limits are constants instead of settings.
+ * <p>An effect that exceeds a limit can be rejected, although its command stays in the log. All
+ * peers must reject the same effects, so the limits are constants instead of settings.
  *
  * <p>A replay of the log must also reject the same effects as before. Sizes in bytes depend on the
  * serializers, which may change between two replays, so this class normally limits only the number

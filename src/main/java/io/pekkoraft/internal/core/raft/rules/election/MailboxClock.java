@@ -28,7 +28,7 @@ public final class MailboxClock {
   private boolean isTimerSet;
 
   /**
-   * Creates a clock that does not report late timers.
+   * Creates a clock without a callback for late timers.
    *
    * @param nanoTime a monotonic clock, in nanoseconds
    * @param grace how late a timer may be before the clock stops. This should be the usual lateness

@@ -375,8 +375,8 @@ public final class RaftLog {
   }
 
   // Skipped commands: a SKIP entry makes all peers skip an earlier command instead of applying it.
-  // The leader appends such an entry at an operator's request when applying the command fails. Some
-  // peers may nevertheless have applied the command successfully.
+  // The leader appends such an entry on request when applying the command fails. Some peers may
+  // nevertheless have applied the command successfully.
 
   /**
    * Returns the index of the {@code SKIP} entry that skips the command at {@code index}, or empty

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 
 /**
  * Tracks the {@code SKIP} entries of a {@link RaftLog}, so that they can be found without scanning
- * the log. A {@code SKIP} entry makes all peers skip an earlier command. The leader appends it at
- * an operator's request when a command cannot be applied, so most logs have no such entries.
+ * the log. A {@code SKIP} entry makes all peers skip an earlier command. The leader appends it on
+ * request when a command cannot be applied, so most logs have no such entries.
  */
 final class SkipEntries {
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */

@@ -24,7 +24,7 @@ public final class Membership {
   private final TreeMap<LogIndex, Configuration> byVersion = new TreeMap<>();
 
   /**
-   * Creates the membership of a peer whose log contains no configuration entries yet.
+   * Creates a membership whose only configuration is {@code start}.
    *
    * @param start the configuration in the snapshot that precedes the log, or the group's initial
    *     configuration if there is no snapshot

@@ -19,10 +19,10 @@ import java.util.Objects;
  * @param initialConfiguration the first configuration of the group if this peer is a founding
  *     member (one of the peers with which the group was first started), or {@link
  *     Configuration#NONE} if a leader added the peer later
- * @param formerGroup {@link GroupId#NONE} except in two cases. If an operator has {@linkplain
- *     #forced forced this peer into a new group}, the value is the peer's previous group. If a
- *     group has {@linkplain #mismatchReportedBy reported that it knows this peer under another
- *     incarnation}, the value is the reporting group, and the peer belongs to no group
+ * @param formerGroup usually {@link GroupId#NONE}. If this peer has been {@linkplain #forced forced
+ *     into a new group}, the value is the peer's previous group. If the peer belongs to no group,
+ *     and a group has {@linkplain #mismatchReportedBy reported that it knows this peer under
+ *     another incarnation}, the value is the reporting group
  */
 public record PeerIdentity(
     Incarnation incarnation,

@@ -118,8 +118,8 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Discards the recorded replies of a peer that is no longer a follower, because another peer may
-   * later use the same id.
+   * Discards the recorded replies of a peer when replication to that peer stops or restarts. The
+   * peer may have lost its data since it replied, or another peer may later use the same id.
    */
   public void forget(PeerId follower) {
     answered.remove(follower);

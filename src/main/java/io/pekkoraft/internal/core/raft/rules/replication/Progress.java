@@ -263,7 +263,7 @@ public final class Progress {
 
   /**
    * Allows the leader to send the probe again, because the previous probe may have been lost. The
-   * leader calls this method before it sends the heartbeat of each interval.
+   * leader calls this method before it sends a heartbeat.
    *
    * <p>A probe with at least {@link #BULK_BYTES} of entries is not repeated, because the copies
    * would saturate a slow link. The heartbeat then serves as the probe: it carries the same

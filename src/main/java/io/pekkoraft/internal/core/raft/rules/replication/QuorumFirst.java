@@ -13,7 +13,7 @@ import java.util.TreeSet;
  * faster follower commit each entry, and the slower follower receives the entries with each
  * heartbeat.
  *
- * <p>If a follower that is not deferred stalls, or the leader's own disk stalls, a deferred
+ * <p>If a follower in the fastest quorum stalls, or the leader's own disk stalls, a deferred
  * follower overtakes the stalled peer after the next heartbeat. The follower then takes part in the
  * commit and is therefore no longer deferred. This optimization only delays messages, so Raft's
  * safety does not depend on it.

@@ -4,8 +4,8 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.zip.CRC32C;
 
 /**
- * An incrementally computed CRC-32C checksum, used to verify snapshots and their chunks. It detects
- * accidental corruption, but not deliberate tampering.
+ * An incrementally computed CRC-32C checksum. It detects accidental corruption, but not deliberate
+ * tampering.
  */
 public final class Checksum {
   private final CRC32C crc = new CRC32C();

@@ -46,9 +46,9 @@ public record SnapshotAck(
     BEHIND,
     /**
      * The follower is copying its state machine's data from another node, which may take hours. The
-     * leader must keep offering a snapshot. Unlike with {@link #BEHIND}, the leader always offers
-     * its newest snapshot, so that it does not have to retain older log entries for the whole
-     * duration of the copy.
+     * leader must keep offering a snapshot. Unlike with {@link #BEHIND}, the leader must offer its
+     * newest snapshot, so that it does not have to retain older log entries for the whole duration
+     * of the copy.
      */
     COPYING
   }

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The follower's side of snapshot transfers, which decides which chunks to accept and what to reply
- * to the leader (§7). The leader's side is {@link SnapshotSender}. The leader starts or resumes a
- * transfer with a <em>probe</em>, an empty chunk that asks for the follower's progress.
+ * to the leader (§7). The leader's side is {@link SnapshotSender}. The leader starts a transfer
+ * with a <em>probe</em>, an empty chunk that asks for the follower's progress.
  *
  * <p>This class does not access files. For each chunk, {@link #onChunk} returns a {@link Step},
  * such as opening a file or writing to it. The caller ({@code SnapshotInstaller}) executes the
