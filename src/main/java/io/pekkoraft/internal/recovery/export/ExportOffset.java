@@ -22,9 +22,10 @@ import java.util.concurrent.CompletionStage;
  * this offset before that backup starts, so the backup contains every write up to this offset.
  *
  * <p>The last offset in the backup cannot be used instead. Each event group (a Raft group that
- * stores a share of the entities) derives its offsets from the clock of its leader's node. After
- * the backup, a group whose clock is behind may therefore still write an event below the backup's
- * last offset, and neither this export nor the next would contain the event.
+ * stores a share of the entities) derives its offsets from the clock of its leader's node. A backup
+ * briefly pauses the writes of all groups. If that pause ends by its timeout, a group whose clock
+ * is behind may still write an event below the backup's last offset, and neither this export nor
+ * the next would contain the event.
  *
  * @param next the offset. Every event group has promised to assign only higher offsets to future
  *     writes

@@ -126,8 +126,8 @@ public final class Replicator {
 
   /**
    * Discards the recorded progress of {@code follower}, if any, and starts replication to it from
-   * scratch. Replies to earlier messages are ignored, because the peer may have lost its data since
-   * it sent these replies.
+   * scratch. Replies to earlier messages do not count toward its progress, because the peer may
+   * have lost its data since it sent these replies.
    */
   public void restartReplication(PeerId follower) {
     stopReplication(follower);

@@ -38,9 +38,9 @@ public interface SnapshotStorage extends AutoCloseable {
   OpenSnapshot read(SnapshotId id);
 
   /**
-   * Deletes all committed snapshots except those listed in {@code ids}. Also deletes any partially
-   * received snapshot that is not newer than the newest snapshot in {@code ids}. A deleted snapshot
-   * that is open for reading remains readable until it is closed.
+   * Deletes all committed snapshots except those listed in {@code ids}. An implementation may also
+   * delete a partially received snapshot that is not newer than the newest snapshot in {@code ids}.
+   * A deleted snapshot that is open for reading remains readable until it is closed.
    */
   void retain(Collection<SnapshotId> ids);
 
