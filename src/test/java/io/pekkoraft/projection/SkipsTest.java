@@ -111,6 +111,29 @@ class SkipsTest extends ProjectionFixture {
     return EventSourcedProvider.eventsByTag(system, RaftReadJournal.Identifier(), name);
   }
 
+  private SourceProvider<Offset, EventEnvelope<String>> eventsWithout(String dropped) {
+    var events = events();
+    return new SourceProvider<>() {
+      @Override
+      public CompletionStage<Source<EventEnvelope<String>, NotUsed>> source(
+          Supplier<CompletionStage<Optional<Offset>>> offset) {
+        return events
+            .source(offset)
+            .thenApply(all -> all.filter(it -> !it.event().equals(dropped)));
+      }
+
+      @Override
+      public Offset extractOffset(EventEnvelope<String> envelope) {
+        return envelope.offset();
+      }
+
+      @Override
+      public long extractCreationTime(EventEnvelope<String> envelope) {
+        return envelope.timestamp();
+      }
+    };
+  }
+
   private Projection<?> view(Predicate<String> fails) {
     return view(events(), fails);
   }
@@ -262,6 +285,26 @@ class SkipsTest extends ProjectionFixture {
   }
 
   @Test
+  @DisplayName("at most once, the offset passes a filtered event only after the skip before it")
+  void atMostOnceBeforeFilteredEvent() throws Exception {
+    append("bad", "dropped");
+    var end = await(PluginStore.get(system).readers().currentOffset());
+    var call = new CompletableFuture<Done>();
+    spawn(
+        RaftProjection.atMostOnce(
+                id, eventsWithout("dropped"), () -> Handler.fromFunction(envelope -> call))
+            .withRecoveryStrategy(HandlerRecoveryStrategy.skip()));
+
+    // The envelope is still pending during the call, although its offset has been stored.
+    var duringCall = awaitReport(report -> report.committed() == 1);
+    call.completeExceptionally(new IOException("Bad envelope"));
+
+    assertThat(duringCall.pendingSince()).isPresent();
+    awaitValue(this::skipped, all -> all.size() == 1);
+    awaitValue(() -> (Sequence) offsets().get(id.key()), offset -> offset.value() >= end);
+  }
+
+  @Test
   @DisplayName("an operator skips only the named event, and the list still names a deleted entity")
   void operator() throws Exception {
 
@@ -306,28 +349,8 @@ class SkipsTest extends ProjectionFixture {
   @DisplayName("a skip lists each event between which no commit could end")
   void indivisible() throws Exception {
     append("a b c d dropped", "bad", "e");
-    var events = events();
     // Part "d" has no offset of its own, so it is committed with the next envelope.
-    var filtered =
-        new SourceProvider<Offset, EventEnvelope<String>>() {
-          @Override
-          public CompletionStage<Source<EventEnvelope<String>, NotUsed>> source(
-              Supplier<CompletionStage<Optional<Offset>>> offset) {
-            return events
-                .source(offset)
-                .thenApply(all -> all.filter(it -> !it.event().equals("dropped")));
-          }
-
-          @Override
-          public Offset extractOffset(EventEnvelope<String> envelope) {
-            return envelope.offset();
-          }
-
-          @Override
-          public long extractCreationTime(EventEnvelope<String> envelope) {
-            return envelope.timestamp();
-          }
-        };
+    var filtered = eventsWithout("dropped");
 
     spawn(view(filtered, "bad"::equals).withRecoveryStrategy(HandlerRecoveryStrategy.skip()));
 

@@ -30,10 +30,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Advances the stored offset of an idle {@link ProjectionRun} (one execution of a projection
  * instance) past entries that never reach its handler. A run <em>commits</em> an envelope by
- * storing the envelope's offset, and is <em>idle</em> if it has no uncommitted envelopes. An
- * <em>entry</em> is a stored event or durable state. The application's source reads entries with
- * queries of the event store, and turns them into envelopes. An entry produces no envelope if an
- * adapter or a filter in the source drops it, or if it belongs to the slices of another instance.
+ * storing the envelope's offset, and is <em>idle</em> if every envelope has been handled and
+ * committed. An <em>entry</em> is a stored event or durable state. The application's source reads
+ * entries with queries of the event store, and turns them into envelopes. An entry produces no
+ * envelope if an adapter or a filter in the source drops it, or if it belongs to the slices of
+ * another instance.
  *
  * <p>Without this class, such entries would count as unprocessed until the next envelope is
  * committed. The projection's status would show a lag, and readers that wait for the projection's

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Wraps each envelope from the source of a {@link ProjectionRun} (one execution of a projection
  * instance) in a {@link ReceivedEnvelope}, and tracks which envelopes are <em>pending</em>, that
- * is, accepted for the handler but not yet committed.
+ * is, accepted for the handler but not yet committed. An at-most-once projection commits an
+ * envelope before it calls the handler, so there the envelope remains pending until it has been
+ * handled.
  *
  * <p>The run needs to know how large an envelope is, and whether a query can resume directly after
  * it. A query may be unable to do so if an event adapter has split one event into several
@@ -226,7 +228,7 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
 
   /**
    * Records that an envelope is passed on to the handler. The envelope is pending until it or a
-   * later envelope is committed.
+   * later envelope is passed to {@link #committedUpTo}.
    */
   void accept(ReceivedEnvelope<E> received) {
     lastAccepted.set(received.ordinal());

@@ -153,15 +153,24 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
      * Stores the offset of an envelope, and then calls the handler. If the handler fails and the
      * envelope is skipped, a second commit is needed to add it to the stored list of skipped
      * envelopes, which is normally updated together with the offset.
+     *
+     * <p>The envelope remains pending until these steps have finished. Otherwise {@link
+     * DroppedEntries} could write the offset at the same time as the second commit, and the store
+     * would reject one of the two writes.
      */
     CompletionStage<Done> processAtMostOnce(ReceivedEnvelope<E> one) {
-      return run.saveAfter(List.of(one))
-          .thenCompose(done -> process(one))
+      return run.saveBefore(one)
           .thenCompose(
-              done ->
-                  run.skips.has(one)
-                      ? run.save(Stream.of(one.offset()))
-                      : CompletableFuture.completedStage(done));
+              saved ->
+                  process(one)
+                      .thenCompose(done -> saveIfSkipped(one))
+                      .whenComplete((done, failure) -> run.intake.committedUpTo(one)));
+    }
+
+    CompletionStage<Done> saveIfSkipped(ReceivedEnvelope<E> one) {
+      return run.skips.has(one)
+          ? run.save(Stream.of(one.offset()))
+          : CompletableFuture.completedStage(Done.done());
     }
 
     /**

@@ -671,12 +671,25 @@ final class ProjectionRun<O, E> {
 
   /** Stores the offset that marks the given envelopes as processed, and reports the progress. */
   CompletionStage<Done> saveAfter(List<ReceivedEnvelope<E>> processed) {
-    var last = processed.get(processed.size() - 1);
+    return saveAndReport(processed, this::committed);
+  }
+
+  /**
+   * Stores the offset of an envelope that has not been processed yet, and reports the progress. The
+   * envelope remains pending until the caller passes it to {@link EnvelopeTracker#committedUpTo}.
+   */
+  CompletionStage<Done> saveBefore(ReceivedEnvelope<E> envelope) {
+    return saveAndReport(List.of(envelope), this::reportCommit);
+  }
+
+  private CompletionStage<Done> saveAndReport(
+      List<ReceivedEnvelope<E>> envelopes, Consumer<List<ReceivedEnvelope<E>>> onSaved) {
+    var last = envelopes.get(envelopes.size() - 1);
     return sourcesRecorded()
-        .thenCompose(recorded -> save(processed.stream().map(ReceivedEnvelope::offset)))
+        .thenCompose(recorded -> save(envelopes.stream().map(ReceivedEnvelope::offset)))
         .thenApplyAsync(
             done -> {
-              committed(processed);
+              onSaved.accept(envelopes);
               tell(observer -> observer.offsetProgress(id, last.envelope()));
               return done;
             },
@@ -744,8 +757,12 @@ final class ProjectionRun<O, E> {
   void committed(List<ReceivedEnvelope<E>> envelopes) {
     if (!envelopes.isEmpty()) {
       intake.committedUpTo(envelopes.get(envelopes.size() - 1));
-      report(new InstanceProgress.Committed(envelopes.size(), offsets.all()));
+      reportCommit(envelopes);
     }
+  }
+
+  private void reportCommit(List<ReceivedEnvelope<E>> envelopes) {
+    report(new InstanceProgress.Committed(envelopes.size(), offsets.all()));
   }
 
   void report(InstanceProgress.Event event) {

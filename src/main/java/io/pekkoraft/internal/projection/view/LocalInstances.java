@@ -47,7 +47,7 @@ public final class LocalInstances implements Extension {
    *     was last reset, for example by a commit or a long idle period
    * @param committed the number of envelopes that the instance has committed
    * @param pendingSince the creation time of the oldest envelope that the instance has received but
-   *     not committed
+   *     not yet both handled and committed
    */
   public record Report(
       String name,
