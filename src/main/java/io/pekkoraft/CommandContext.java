@@ -79,8 +79,7 @@ public final class CommandContext {
    *
    * <p>A standby cluster is a copy that is kept up to date from the continuous backup. A takeover
    * by a standby normally loses no command, and does not change this index. A takeover that an
-   * operator forces may lose commands, and counts as a restore. If the application spawns any group
-   * itself, even a planned takeover must be forced.
+   * operator forces may lose commands, and counts as a restore.
    *
    * <p>A newly created group may also report that it has started over. If it could be replacing an
    * earlier group of the same name, its log starts at a high index instead of 1, so that it does

@@ -25,8 +25,8 @@ import org.apache.pekko.annotation.InternalApi;
  * majority of each set.
  *
  * <p>The configuration also records the {@link Incarnation} of each peer, which is a random number
- * that the peer chooses when it first stores data on a disk. This lets the group recognize a peer
- * that has returned with an empty disk.
+ * that is chosen when the peer's data is first stored on a disk. This lets the group recognize a
+ * peer that has returned with an empty disk.
  *
  * @param voters the peers that vote. In a joint configuration, these are the new voters
  * @param outgoing the old voters, which also vote while the configuration is joint. The set is

@@ -89,8 +89,8 @@ public record ProjectionStatus(
      */
     ACCEPTED,
     /**
-     * Deleted events were physically removed from the disks before the projection had processed
-     * them, or the projection has skipped more events than its list of skipped events can hold.
+     * Events were removed before the projection had processed them, or the projection has skipped
+     * more events than its list of skipped events can hold.
      */
     MISSED
   }
@@ -171,11 +171,11 @@ public record ProjectionStatus(
    *     that write them
    * @param waitsFor a human-readable description of what must happen before the switch, apart from
    *     catching up
-   * @param frozen true if events are currently not applied to the old rows, so that the rebuild can
-   *     catch up. The old rows are normally frozen for at most a few seconds before the switch, but
-   *     they are frozen for the whole rebuild if the view's source is not this event store. With
-   *     Kafka, for example, the instances for the old and the new rows would otherwise share one
-   *     consumer group, and each side would receive only some of the records
+   * @param frozen true if events are currently not applied to the old rows. The old rows are
+   *     normally frozen for at most a few seconds before the switch, so that the rebuild can catch
+   *     up. They are frozen for the whole rebuild if the view's source is not this event store.
+   *     With Kafka, for example, the instances for the old and the new rows would otherwise share
+   *     one consumer group, and each side would receive only some of the records
    * @param abandonedSwitches the number of times that the old rows were frozen and then unfrozen
    *     again because the rebuild did not catch up
    */

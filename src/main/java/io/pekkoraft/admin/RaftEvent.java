@@ -576,7 +576,7 @@ public sealed interface RaftEvent {
 
   /**
    * The peer cannot apply a committed entry, and therefore applies no later entries. The peer keeps
-   * retrying with a backoff. An operator can skip the entry with {@code RaftAdmin.skipEntry}.
+   * retrying with a backoff. The entry can be skipped with {@code RaftAdmin.skipEntry}.
    */
   record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
       implements RaftEvent {

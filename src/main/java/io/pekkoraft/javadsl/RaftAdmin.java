@@ -73,8 +73,7 @@ public final class RaftAdmin {
   private final LeaderRouter router;
 
   /**
-   * True if {@code ClusterRaft} runs this group. The library places the peers of such a group on
-   * cluster nodes, so the application cannot change its members.
+   * True if the library chooses the members of this group, so the application cannot change them.
    */
   private final boolean isPlaced;
 

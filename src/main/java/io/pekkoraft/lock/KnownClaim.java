@@ -15,9 +15,9 @@ import io.pekkoraft.lock.LockProtocol.Status;
  * latest. Times are in nanoseconds of the client's monotonic clock. This record is immutable.
  *
  * @param latest the report with the highest log index
- * @param renewedAt the time at which the last confirmed renewal was sent, or at which the claim was
- *     created. The group starts to count the time to live only later, after the request has reached
- *     its leader
+ * @param renewedAt the time at which the last confirmed request to add or renew the claim was sent,
+ *     or at which the claim was created. The group starts to count the time to live only later,
+ *     after the request has reached its leader
  */
 record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
   /** Returns the state of a claim whose first request has not been sent yet. */

@@ -48,8 +48,8 @@ final class LockProtocol {
    * a holder that the restored state does not know may still be working. Only a timer sends this
    * command.
    *
-   * @param restoredAt the log index at which the Raft group was restored. The command has no effect
-   *     if there has been a later restore
+   * @param restoredAt the log index at which the Raft group was restored. The command does not end
+   *     the waiting period of a later restore
    */
   record Reopen(long restoredAt) implements Command<Done>, CborSerializable {}
 

@@ -15,8 +15,8 @@ import scala.collection.immutable.HashMap;
  *     {@link #UNUSED} before the first command. A restore is anything that {@code
  *     CommandContext.restoredAt()} reports, such as a restore from a backup or a recovery from a
  *     lost quorum
- * @param open true if locks may be granted. It is false for a while after a restore, until the
- *     locks that were granted before the restore have expired
+ * @param open true if locks may be granted. It is normally false for a while after a restore, until
+ *     the locks that were granted before the restore have expired
  */
 record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open)
     implements CborSerializable {

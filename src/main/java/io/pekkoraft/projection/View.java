@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * Declares a view, which is a read model in the event store that consists of one or more tables of
  * rows, sorted by key. The projection with the same name fills the view, and any node can read it.
  * The event store is the replicated storage that also holds the journal's events. To
- * <em>rebuild</em> a view is to let its projection process all events again into a new set of rows.
+ * <em>rebuild</em> a view is to let its projection process its source again into a new set of rows.
  * This object is only the declaration and holds no rows, so it is usually a constant:
  *
  * <pre>{@code
@@ -80,8 +80,7 @@ public final class View<R> {
    *
    * <p>If a new release of the application adds a table to an existing view, it must also raise the
    * {@linkplain #withVersion version}. The new table then starts empty, and until the view is
-   * rebuilt from all events, the projection's status reports that the table is missing the earlier
-   * events.
+   * rebuilt, the projection's status reports that the table is missing the earlier events.
    *
    * @throws IllegalArgumentException if the view already has a table with that name, or already has
    *     32 named tables

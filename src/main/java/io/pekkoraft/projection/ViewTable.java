@@ -56,7 +56,7 @@ public final class ViewTable<R> {
   /**
    * Returns a copy of this table whose keys are {@link ViewKey}s with parts of the given types. The
    * table rejects a key with other types. Once the view's projection has started, the key types can
-   * be changed only by rebuilding the view, that is, by letting the projection process all events
+   * be changed only by rebuilding the view, that is, by letting the projection process its source
    * again into a new set of rows.
    *
    * @param parts 1 to 8 classes, each of which is {@code String}, {@code Instant} or a numeric

@@ -786,8 +786,8 @@ public final class Cluster {
 
   /**
    * Removes all network faults, disk faults and {@link #slowHandler} delays, then starts all peers
-   * and waits for a leader. A peer stops itself after a failed disk write, but a paused or busy
-   * peer may notice the failure only after this call. Such a peer is restarted automatically.
+   * and waits for a leader. A peer that stops later because of an earlier disk failure is restarted
+   * automatically.
    */
   public void recover() {
     endFaults();

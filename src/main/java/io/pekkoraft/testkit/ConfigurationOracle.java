@@ -192,7 +192,7 @@ final class ConfigurationOracle {
    *   <li>each such configuration in which the victim is a voter records the victim's incarnation,
    *       so that the group will notice the new disk, and
    *   <li>the victim is not the last founding member (peer of the initial configuration) whose disk
-   *       shows that the group exists. The founding members would bootstrap a second group if all
+   *       shows that the group exists. The founding members could bootstrap a second group if all
    *       of their disks were empty. See {@link DiskModels#isFounderThatHadData}.
    * </ul>
    */

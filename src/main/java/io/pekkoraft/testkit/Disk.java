@@ -211,8 +211,9 @@ public final class Disk {
 
   /**
    * Decides at random whether an operation of the {@link Store} fails. A peer that stops by itself
-   * normally counts as a bug in a simulated run. A storage failure is a valid reason to stop, so
-   * this method records that the peer on {@code node} has had one (see {@link #hasFailedWriteBy}).
+   * normally counts as a bug in a simulated run. A storage failure is a valid reason to stop, so if
+   * the operation fails, this method records that the peer on {@code node} has had such a failure
+   * (see {@link #hasFailedWriteBy}).
    *
    * @param certainly true to make the operation fail regardless of the failure probability
    */

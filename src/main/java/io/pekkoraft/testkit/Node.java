@@ -14,9 +14,8 @@ import org.apache.pekko.dispatch.Mailbox;
 import scala.concurrent.ExecutionContext;
 
 /**
- * A simulated process with one actor system, from its start until it is killed. The process hosts
- * either a peer or a client. After it has been killed, none of its code runs again, and a restart
- * creates a new {@code Node}.
+ * A simulated process with one actor system, from its start until it is killed. After it has been
+ * killed, none of its code runs again, and a restart creates a new {@code Node}.
  *
  * <p>The code of a node normally runs as <em>tasks</em>, such as one run of an actor's mailbox, in
  * the event loop of the {@link World}. A task that cannot run because the node is paused ({@link

@@ -411,14 +411,14 @@ final class Oracles {
   }
 
   /**
-   * Reports that a part of the effect of {@code command} cannot be serialized. The effect is what
-   * the state machine returns when it handles the command. The run fails unless {@link
-   * #tolerateUnserializableEffects} was called.
+   * Reports that a part of the effect of {@code command} cannot be serialized or is too large. The
+   * effect is what the state machine returns when it handles the command. The run fails unless
+   * {@link #tolerateUnserializableEffects} was called.
    *
-   * <p>An effect can publish values to the state machine's subscribers. A real group would lose a
-   * value that cannot be serialized. An effect can also start a timer, which submits another
-   * command later. If the timer's command cannot be serialized, a real group would stop applying
-   * its log.
+   * <p>An effect can publish values to the state machine's subscribers. A real group would lose
+   * these values if one of them cannot be serialized or if they are too large. An effect can also
+   * start a timer, which submits another command later. If the timer's command cannot be
+   * serialized, a real group would stop applying its log.
    *
    * @param problem a clause that names the cause, which follows the word "because" in the error
    *     message

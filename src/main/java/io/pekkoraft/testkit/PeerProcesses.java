@@ -243,7 +243,7 @@ final class PeerProcesses {
 
   /**
    * Kills the process after its peer actor has stopped by itself. Also fails the run, unless a
-   * failed disk write explains why the actor stopped.
+   * failure of the disk explains why the actor stopped.
    */
   private void stopped(Node node, Terminated end) {
     record(node, "stops by itself");
@@ -266,10 +266,10 @@ final class PeerProcesses {
   }
 
   /**
-   * Marks each process that has had a failed disk write, so that the process is restarted if its
-   * peer actor stops later. A peer stops itself after a failed write, but may notice the failure
-   * long after the disk has recovered, for example because its process is paused. Without the mark,
-   * that process would stay down after {@link Cluster#recover} has returned.
+   * Marks each process that has had a disk failure, so that the process is restarted if its peer
+   * actor stops later. A peer stops itself after a failed write, but may notice the failure long
+   * after the disk has recovered, for example because its process is paused. Without the mark, that
+   * process would stay down after {@link Cluster#recover} has returned.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()

@@ -202,9 +202,9 @@ public final class Simulation {
   }
 
   /**
-   * Runs the test on a new simulated cluster. Afterward, the simulation clears all faults, and
-   * checks that the peers recover and reach the same state. If the test has destroyed so many disks
-   * that no quorum is left, the simulation checks instead that no peer becomes leader.
+   * Runs the test on a new simulated cluster. Afterward, the simulation clears the faults of the
+   * network and the disks, and checks that the peers recover and reach the same state. If the group
+   * has permanently lost its quorum, the simulation checks instead that no peer becomes leader.
    *
    * @throws AssertionError if the test or one of the simulation's checks fails
    */

@@ -139,8 +139,8 @@ final class StateOracle {
   }
 
   /**
-   * Checks that a state can be written to a snapshot and read back unchanged, whether or not a peer
-   * ever takes a snapshot of that state.
+   * Checks that a state can be written to a snapshot and read back, whether or not a peer ever
+   * takes a snapshot of that state.
    */
   <S> void requireRestorable(S state, SnapshotFormat<S> format) {
     reportViolation(() -> roundTrips.check(state, format));

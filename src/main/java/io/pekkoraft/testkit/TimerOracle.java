@@ -16,8 +16,8 @@ import java.util.TreeMap;
 /**
  * Checks the timers of a state machine during a simulation. A timer is a named command that the
  * state machine has scheduled, either after a delay or at an instant. A timer must never fire
- * early. It must fire exactly once, unless it is canceled or restarted, or an operator skips the
- * log entry through which it would fire.
+ * early. It must fire exactly once, unless it is canceled or restarted, or the log entry through
+ * which it would fire is skipped.
  *
  * <p>This oracle (a check that runs alongside the simulation) learns about timers from the {@link
  * Effect}s that the command handler returns. It measures delays in the simulator's virtual time,

@@ -79,7 +79,7 @@ public final class Node implements Extension {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
     }
 
-    // 2. Start the placement, which assigns replicas to nodes.
+    // 2. Create the placement, which assigns replicas to nodes.
     var setup =
         storeSettings
             .map(it -> it.placementSetup(replicas, environment))

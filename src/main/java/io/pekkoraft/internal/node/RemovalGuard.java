@@ -19,8 +19,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Prevents an operator's cleanup, which deletes entities whose persistence ids start with a prefix,
- * from accidentally deleting entities that the application still uses.
+ * Prevents an operator's cleanup that selects entities by a prefix of their persistence ids from
+ * accidentally deleting entities that the application still uses.
  *
  * <p>The guard makes two checks on each entity that is to be deleted: no node may run a Cluster
  * Sharding region for the entity's type, and the entity must not have been written in the last

@@ -25,10 +25,10 @@ import java.util.Optional;
  * @param writtenAt the latest timestamp among the entity's last event, its snapshots and its
  *     durable state, in milliseconds since 1970, or 0 if the entity has no such data
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
- * @param repairedAt the offset of the entity's last repair, or 0. The sequence numbers of a deleted
- *     entity can be reset to start at 1 again, which also counts as a repair. Some requests, such
- *     as saving a snapshot, are rejected if their sender read the entity before the entity's last
- *     repair; see {@link EventRequest.Fenced}
+ * @param repairedAt the offset of the entity's last repair that has made earlier reads outdated, or
+ *     0. The sequence numbers of a deleted entity can be reset to start at 1 again, which also
+ *     counts as such a repair. Some requests, such as saving a snapshot, are rejected if their
+ *     sender read the entity before that repair; see {@link EventRequest.Fenced}
  * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
  *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
  *     EventRequest.Inspect#events}), and the durable state or the record of its deletion

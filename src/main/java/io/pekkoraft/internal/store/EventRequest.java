@@ -679,8 +679,8 @@ public sealed interface EventRequest<R> {
    * 11.
    *
    * @param expectedSequenceNr the sequence number of the tombstone, or 0 if there is no tombstone
-   * @param history all events that the entity had before the deletion, together with its {@link
-   *     EventPage#deletedTo} and {@link EventPage#erasedAt} at that time
+   * @param history all events that the entity had kept at the time to which it is restored,
+   *     together with its {@link EventPage#deletedTo} and {@link EventPage#erasedAt} at that time
    */
   record Undelete(
       String persistenceId,
@@ -885,9 +885,9 @@ public sealed interface EventRequest<R> {
    *     projections, and reports a {@linkplain FeedPage#hasGap gap} if deleted events are no longer
    *     in the database
    * @param removedTo lets a new projection ignore the entities that were deleted before it started.
-   *     The value is the store's last offset when the projection started, or 0 to ignore no entity.
-   *     If a {@link DeleteEntity} with {@code isRemoval} deleted an entity at or before this
-   *     offset, the page omits the entity's events, and does not report them as a gap
+   *     The value is the store's last offset when the projection started to read the feed, or 0 to
+   *     ignore no entity. If a {@link DeleteEntity} with {@code isRemoval} deleted an entity at or
+   *     before this offset, the page omits the entity's events, and does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -948,8 +948,8 @@ public sealed interface EventRequest<R> {
   /**
    * Reads the progress of an event group, such as its last offset and its watermark (the offset at
    * or below which the group will commit no further writes), from the writer's memory. A node also
-   * uses this request as the long poll for all its live queries, in which case the reply includes
-   * the new entries for those queries.
+   * uses this request as the long poll for all its live queries, in which case the reply may
+   * include the new entries for those queries.
    *
    * @param slice any slice of the group
    * @param after the offset after which writes are reported. The result lists the topics of those
@@ -963,8 +963,8 @@ public sealed interface EventRequest<R> {
    *     that does not wait is linearizable
    * @param subscriptions the feeds for which the result reports individually whether they have
    *     changed, and may include their new entries
-   * @param isSelective true if only a write to one of the subscribed feeds ends the wait. The
-   *     result then lists no topics
+   * @param isSelective true if the request waits only for a write to one of the subscribed feeds.
+   *     The result then lists no topics
    */
   record Watch(
       int slice,

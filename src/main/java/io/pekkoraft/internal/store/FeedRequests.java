@@ -12,7 +12,7 @@ import java.util.Optional;
  * the sequence of entries that one query reads, ordered by offset (the position of a write in the
  * order of all writes). An entry is an event, the latest change of a durable state, or a
  * persistence id. Projections are the only users of these requests. The requests are nevertheless
- * part of the store, because they read only the store's own data about events.
+ * part of the store, because they read only the store's own data.
  *
  * <p>A deletion hides events at once. The store <em>sweeps</em> them (drops their keys from the
  * database) in the same write or later in the background. If events are swept before a projection

@@ -31,8 +31,8 @@ import java.util.Optional;
  * @param topics the hashes of the tags, entity types and persistence ids that were written after
  *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. The value
  *     is absent if the writer no longer remembers these writes. It is also absent if the watch
- *     waits only for writes to its subscribed feeds. Without the value, every query must fetch,
- *     unless {@code updates} shows that its feed is unchanged
+ *     waits only for writes to its subscribed feeds. Without the value, every query must assume
+ *     that its feed has changed, unless {@code updates} shows otherwise
  * @param updates one update for each subscription of the watch, in the order of the subscriptions.
  *     An update tells whether the feed has changed, and may contain what was added to the feed. The
  *     list is empty if the watch did not wait for the next write, or if the writer no longer

@@ -40,8 +40,8 @@ public final class ImportRequests {
    *     that list may be spread over several requests. Gaps that were stored with a different
    *     number, for example by an earlier import, no longer apply
    * @param gaps ranges of offsets that the history of this slice has jumped over, for example at a
-   *     restore or a change of leader. An offset of this slice in such a range can only come from a
-   *     discarded write, so a query that resumes from it is rejected. The ranges do not overlap
+   *     restore or a change of leader. A query that resumes from an offset of this slice in such a
+   *     range is rejected. The ranges do not overlap
    */
   public record ImportSlice(
       int slice,

@@ -7,11 +7,11 @@ import java.util.List;
  * The requests and results that report on deleted events which are retained for projections.
  *
  * <p>A deletion hides events from their entity, and removes as many of their keys as it can. A
- * background <em>sweep</em> removes the rest, once all projections have processed the events or a
- * time limit has passed. Until then the events are <em>held back</em>, and the projections that
- * still need them are their <em>holders</em>. {@link DeletionHolds} has the rules. The sweep is run
- * by the <em>writer</em>, the actor that serves the requests of an event group (a Raft group that
- * stores a share of the entities) on the leader's node.
+ * background <em>sweep</em> removes the rest, normally once all projections have processed the
+ * events or a time limit has passed. Until then the events are <em>held back</em>, and the
+ * projections that still need them are their <em>holders</em>. {@link DeletionHolds} has the rules.
+ * The sweep is run by the <em>writer</em>, the actor that serves the requests of an event group (a
+ * Raft group that stores a share of the entities) on the leader's node.
  */
 public final class SweepRequests {
   private SweepRequests() {}

@@ -216,13 +216,13 @@ public final class RaftProjection {
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
    * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised.
    *
-   * <p>An operator can delete a whole entity with {@code ctl delete-entity} or {@code ctl erase} of
-   * the command-line tool. A projection that starts afterward normally ignores that entity, so the
-   * deletion causes no gap. The deletion can still cause a gap if the projection continues earlier
-   * work, because that work may already reflect some of the entity's events. This is the case for a
-   * projection with an {@linkplain #withInitialOffset initial offset}. It is also the case for the
-   * rebuild of a projection without a view, because such a rebuild does not discard the handler's
-   * earlier results.
+   * <p>An operator or the application can delete a whole entity, for example with {@code ctl
+   * delete-entity} or {@code ctl erase} of the command-line tool. A projection that starts
+   * afterward normally ignores that entity, so the deletion causes no gap. The deletion can still
+   * cause a gap if the projection continues earlier work, because that work may already reflect
+   * some of the entity's events. This is the case for a projection with an {@linkplain
+   * #withInitialOffset initial offset}. It is also the case for the rebuild of a projection without
+   * a view, because such a rebuild does not discard the handler's earlier results.
    *
    * @return a source provider to pass to the factory methods of this class
    */

@@ -46,8 +46,7 @@ public final class ShardedProjection {
     /**
      * Returns a projection that reads the slices from {@code minSlice} to {@code maxSlice}.
      *
-     * @param id the id that the projection must use. Its key is the range of slices, such as {@code
-     *     0-255}
+     * @param id the id for the projection. Its key is the range of slices, such as {@code 0-255}
      * @param maxSlice the last slice of the range, inclusive
      */
     Projection<?> create(ProjectionId id, int minSlice, int maxSlice);
@@ -62,7 +61,7 @@ public final class ShardedProjection {
    * @param instances the number of instances, from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
    *     range
-   * @throws IllegalStateException if {@code init} has already been called with this name in this
+   * @throws IllegalStateException if {@code init} has already succeeded with this name in this
    *     actor system. A projection has only one source. To read several entity types, use {@link
    *     RaftProjection#eventsBySlices}
    */

@@ -139,8 +139,8 @@ public final class RaftProjection {
    * <p>A later release of the application may add an entity type to the list, provided that the
    * type has no events before the current offsets of the projection's instances. An instance fails
    * if it would miss earlier events of an added type, or if one of its types has been removed from
-   * the list. It keeps failing until you <em>rebuild</em> the projection, which makes the
-   * projection process all events again.
+   * the list. One remedy is to <em>rebuild</em> the projection, which makes the projection process
+   * all events again.
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store

@@ -229,8 +229,8 @@ public final class ProjectionAdmin {
    * #finishRebuild(String)}.
    *
    * @param force true to switch even if the rebuild does not read all tags and entity types from
-   *     which the old rows were filled. The view then no longer contains the data of those tags and
-   *     entity types
+   *     which the old rows were filled. The view then loses the data from the tags and entity types
+   *     that the rebuild does not read
    */
   public CompletionStage<Done> finishRebuild(String name, boolean force) {
     return forCaller(
@@ -247,8 +247,7 @@ public final class ProjectionAdmin {
    * Checks that the rebuild may be finished, and returns the number of the build (the set of
    * offsets and rows) that it is filling. Unless {@code force} is true, the check fails if the
    * rebuild reads only some of the tags and entity types of the served build, which readers
-   * currently use. A rebuild in which no instance has started yet passes this check, because the
-   * event store knows what a rebuild reads only once its instances have started.
+   * currently use. A rebuild in which no instance has started yet passes this check.
    */
   private static long buildToFinish(ProjectionState served, boolean force) {
     var rebuild = served.rebuilding().orElseThrow(() -> noRebuild(served.name()));

@@ -98,8 +98,8 @@ public final class History {
     }
 
     /**
-     * Records that the request was rejected and has definitely not taken effect. The
-     * linearizability check ignores such a request.
+     * Records that the request has definitely not taken effect. The linearizability check ignores
+     * such a request.
      */
     public void refused() {
       synchronized (History.this) {

@@ -45,8 +45,8 @@ final class Search<S> {
   private final Map<Operation, Operation> previousEqual = new HashMap<>();
 
   /**
-   * For each memo key, one entry for each prefix visited so far: the set of operations with an
-   * unknown outcome that the prefix contains.
+   * For each memo key, the sets of operations with an unknown outcome in the prefixes that have
+   * been queued so far.
    */
   private final Map<Prefix.MemoKey<S>, List<Set<Operation>>> visited = new HashMap<>();
 

@@ -14,8 +14,8 @@ final class Confirmation {
 
   /**
    * Returns normally if the user confirms the change. With {@code --yes}, no question is asked.
-   * Without {@code --yes}, the user is asked on the terminal, and the command fails if there is no
-   * terminal or if {@code --json} is given.
+   * Without {@code --yes}, the command fails if there is no terminal or if {@code --json} is given.
+   * Otherwise the user is asked on the terminal.
    *
    * @param effect supplies a description of the change that continues the sentence "The command
    *     ..."

@@ -73,8 +73,8 @@ public final class Dashboard extends AllDirectives {
    *
    * @param peerControls true if the server serves {@code /demo/peers}, through which the page can
    *     stop and isolate peers
-   * @param label returns the text that the page shows for a command in the log, or empty to show no
-   *     text. The text is truncated after 48 characters
+   * @param label returns the text that the page shows for a command in the log, or empty if the
+   *     command has no label. The text is truncated after 48 characters
    */
   public static Route of(
       ActorSystem<?> system,

@@ -102,7 +102,7 @@ final class FailoverMonitor {
 
   private CompletionStage<Done> audit(FailoverTimeline failover) {
     // Run the audit's query of the journal in the actor system of the queried node, so that the
-    // query fails instead of hanging if that node stops.
+    // query fails if that node stops.
     return CompletionStages.mapIfPresent(
             nodes.available().stream().findFirst(),
             node -> ledger.audit(node.sales()::storedEvents, node.system()))

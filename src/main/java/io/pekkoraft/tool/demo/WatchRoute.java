@@ -30,7 +30,7 @@ import org.apache.pekko.stream.javadsl.Source;
 /**
  * The HTTP route with which a client of the key-value demo watches keys for changes. {@code GET
  * /watch?key=K} and {@code GET /watch?prefix=P} stream the changes as server-sent events, in the
- * order of the Raft log. The id of each event is the log index of the change.
+ * order of the Raft log. The event for a change has the log index of that change as its id.
  *
  * <p>The stream starts after the index in the {@code Last-Event-ID} header. Without that header, it
  * starts after the index in {@code ?after=}, and without either, at the current index. The stream

@@ -36,7 +36,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
 
   /**
-   * The configuration paths that are adopted from the application. All other settings are ignored,
+   * The configuration paths that are adopted from the application. Other settings are not adopted,
    * because they may refer to the application's classes, such as serializers and extensions.
    */
   private static final List<String> ADOPTED_SETTINGS =

@@ -138,8 +138,8 @@ final class ClockExchange {
    * jobs beside three running nodes would otherwise leave no majority.
    *
    * <p>A node that the local node has never seen does not count as stopped, and remains a time
-   * source. Otherwise, the first few nodes to start would form a majority on their own, and could
-   * agree on a wrong time.
+   * source. Otherwise, the first few nodes to start could form a majority on their own, and agree
+   * on a wrong time.
    */
   private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
     var node = placement.roster().get(table.dataDirs().get(dataDir).node());

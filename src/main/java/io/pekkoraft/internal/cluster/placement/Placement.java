@@ -35,7 +35,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <ul>
  *   <li>An <em>event group</em> stores a share of the event store's entities. An application that
- *       does not use the library's Pekko Persistence journal has no event groups.
+ *       runs without the event store has no event groups.
  *   <li>A <em>machine group</em> runs a state machine of the application.
  *   <li>The <em>placement group</em> stores the {@link PlacementTable}, which assigns the replicas
  *       of all groups to the data directories of the nodes.

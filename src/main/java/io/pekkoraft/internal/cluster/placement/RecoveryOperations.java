@@ -168,10 +168,10 @@ public final class RecoveryOperations {
    * gossip.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // Reject the plan if a reachable node has a newer table. The recovered table would supersede
-    // that table (see SKIPPED_VERSIONS) without containing its changes. For example, the newer
-    // table may list a new group. The recovered table would lack that group, so the nodes would
-    // delete the group's replicas.
+    // Reject the plan if a reachable data directory has a newer table. The recovered table would
+    // supersede that table (see SKIPPED_VERSIONS) without containing its changes. For example, the
+    // newer table may list a new group. The recovered table would lack that group, so the nodes
+    // would delete the group's replicas.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -247,9 +247,9 @@ public final class RecoveryOperations {
    * must never be used again. These are the unreachable directories of the nodes that the operator
    * has named, and the directories that an earlier recovery has abandoned.
    *
-   * <p>The operator must also name a node that the placement table already marks as lost. That mark
-   * is set automatically after {@code pekko-raft.placement.lost-after}, and does not prevent the
-   * node from returning with its directory.
+   * <p>The operator must also name a node whose directory has merely been marked as lost after
+   * {@code pekko-raft.placement.lost-after}. That mark does not prevent the node from returning
+   * with its directory.
    *
    * @throws IllegalArgumentException if a named node is unknown or has no unreachable directory, or
    *     if an unreachable directory is neither on a named node nor already abandoned

@@ -28,9 +28,9 @@ public record UpgradeStatus(int active, List<Node> nodes) {
 
   /**
    * Builds the status from the latest reports in which the nodes describe themselves. The status
-   * lists the reachable nodes. It also lists each unreachable node, unless the placement table, the
-   * cluster's record of its nodes and replicas, marks the node's data directory (its storage) as
-   * lost, that is, no longer expected to return.
+   * lists the reachable nodes. It also lists each unreachable node that has a data directory (its
+   * storage), unless the placement table, the cluster's record of its nodes and replicas, marks
+   * that directory as lost, that is, no longer expected to return.
    */
   static UpgradeStatus of(PlacementTable table, NodeDirectory directory) {
     var reports =

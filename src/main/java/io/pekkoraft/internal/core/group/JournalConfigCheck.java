@@ -65,9 +65,9 @@ final class JournalConfigCheck implements Extension {
    * Warns once that the peers write to disk although the application's default journal is an
    * in-memory journal. The author of a test may expect the peers to stay in memory too.
    *
-   * <p>The peers do not switch to the in-memory journal automatically, because they could then lose
-   * their logs in production. A production application may well have {@code inmem} as its default
-   * journal, if it keeps only snapshots or durable states.
+   * <p>The peers do not switch to Pekko's in-memory journal {@code inmem} automatically, because
+   * they could then lose their logs in production. A production application may well have {@code
+   * inmem} as its default journal, if it keeps only snapshots or durable states.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");

@@ -61,7 +61,7 @@ public final class SubscriptionRegistry implements Extension {
   }
 
   /**
-   * Delays each command that is proposed to {@code group} after this call until {@code opened} has
+   * Makes {@link #whenOpen} delay later commands for {@code group} until {@code opened} has
    * completed.
    */
   void holdCommandsUntil(String group, CompletionStage<?> opened) {

@@ -60,7 +60,7 @@ public interface RaftMetrics {
 
   /**
    * Called when this peer, as the leader, has appended a command or a session request of {@code
-   * bytes} bytes to its log. A session request opens, keeps alive or closes a client session
+   * bytes} bytes to its log. A session request, for example, opens or closes a client session
    * (thesis §6.3).
    */
   default void proposed(int bytes) {}

@@ -32,7 +32,7 @@ public interface NodeTransport {
    * be called on any thread, and must neither block nor throw.
    */
   interface Listener {
-    /** Called for each message that arrives from another node. */
+    /** Called when a message from another node has arrived. */
     void received(NodeMessage message);
 
     /**

@@ -25,8 +25,8 @@ final class AuditLog extends AllDirectives {
   static final AuditLog WITH_BODY = new AuditLog(true);
 
   /**
-   * An audit log that omits the request body. It is used if the body may contain application data,
-   * which could not be erased from the log later.
+   * An audit log that omits the request body, for example because the body may contain application
+   * data that the log must not keep.
    */
   static final AuditLog WITHOUT_BODY = new AuditLog(false);
 

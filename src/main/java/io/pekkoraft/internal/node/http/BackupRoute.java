@@ -27,8 +27,8 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
  * server that is configured to reject all changes serves them.
  *
  * <p>For an export, the tool downloads a backup of the event store (the replicated journal) and
- * reads it locally. An incremental export contains only the writes after the offset at which the
- * previous export ended. An offset is a position in the order of all writes to the event store.
+ * reads it locally. An incremental export contains only the writes after a given offset. An offset
+ * is a position in the order of all writes to the event store.
  *
  * <pre>
  *   POST /raft/backup            streams a new backup, as fast as the client reads it

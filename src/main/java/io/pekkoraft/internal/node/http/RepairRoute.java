@@ -32,7 +32,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * pekko-raft.http}), if one is configured.
  *
  * <p>If an individual change is rejected as too risky, the response has status 200 and reports the
- * rejection in its body. Status 409 means that the request as a whole has failed.
+ * rejection in its body.
  *
  * <pre>
  *   POST /raft/entities/preview-cleanup      body: a {@link PreviewRequest}

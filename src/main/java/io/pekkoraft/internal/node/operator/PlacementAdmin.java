@@ -15,10 +15,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * cluster nodes. These groups include those of the event store (the replicated journal). The admin
  * HTTP routes use this class. It works on any node of the cluster, and is thread-safe.
  *
- * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
- * this class only to intervene, for example to empty a node before removing it. A node counts as
- * lost when it has not responded for {@code pekko-raft.placement.lost-after}, provided that a
- * majority of the nodes with replicas still responds.
+ * <p>Replicas are moved to new nodes and away from lost nodes automatically. An operator can use
+ * this class to intervene, for example to empty a node before removing it. A node counts as lost
+ * when it has not responded for {@code pekko-raft.placement.lost-after}, provided that a majority
+ * of the nodes with replicas still responds.
  *
  * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. Except for
  * {@link #recover}, the methods that make a change return a stage that fails with a {@link
@@ -150,8 +150,8 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Executes a plan from {@link #planRecovery}, so that each group without a quorum continues from
-   * the replica that the plan has chosen. <b>Acknowledged writes that are missing from the chosen
+   * Executes a plan from {@link #planRecovery}, so that each group in the plan continues from the
+   * replica that the plan has chosen. <b>Acknowledged writes that are missing from the chosen
    * replicas are lost.</b> The nodes in {@code lostNodes} must never be started with their old data
    * directories again.
    *

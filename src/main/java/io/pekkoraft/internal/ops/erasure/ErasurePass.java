@@ -52,8 +52,8 @@ final class ErasurePass {
    */
   private enum State {
     /**
-     * Discards the applied entries of each replica's Raft log, and rewrites the replica's database.
-     * See {@link ReplicaPass}.
+     * Removes the deleted data from the Raft logs and the databases of the replicas. See {@link
+     * ReplicaPass}.
      */
     ERASING_REPLICAS("It rewrites its files."),
 

@@ -79,8 +79,8 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
   /**
    * Performs a follower read on the peer, which completes when the peer has applied all entries
    * that its group had committed at the time of the call. The result contains the log index of the
-   * read, and a {@link Fence}, which identifies the last batch of writes that the peer has applied
-   * to its database.
+   * read, and a {@link Fence}, which identifies the last batch of writes that the peer has
+   * accepted.
    */
   CompletionStage<IndexedResult<Fence>> catchUp() {
     return peers()

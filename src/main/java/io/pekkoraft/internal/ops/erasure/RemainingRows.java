@@ -172,9 +172,8 @@ final class RemainingRows {
    *
    * <p>For a durable state, the result is true if the skipped change was itself the deletion, which
    * is stored as an entry without a payload. If nothing is found at the offset, a later update or
-   * deletion has replaced the skipped change. The projection receives that later change at a new
-   * offset, so the skip does not count. If the projection reads both events and durable states, an
-   * entry that is not found is assumed to be a deleted event.
+   * deletion has replaced the skipped change, so the skip does not count. If the projection reads
+   * both events and durable states, an entry that is not found is assumed to be a deleted event.
    */
   private CompletionStage<Boolean> isDeleted(
       SkipRecord skip, List<Feed> sources, EventClient client) {

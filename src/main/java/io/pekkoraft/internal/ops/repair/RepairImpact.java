@@ -45,8 +45,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 final class RepairImpact {
   /**
-   * True if the application's default snapshot store is a plugin from another library, whose
-   * snapshots a repair cannot inspect or delete.
+   * True if the application's default snapshot store is a plugin that is not part of this library,
+   * so that a repair cannot inspect or delete its snapshots.
    */
   final boolean hasOtherSnapshotStore;
 

@@ -52,9 +52,9 @@ public final class StopRules {
 
   /**
    * Returns the reason why a rolling update must not continue yet, or empty if it may continue. The
-   * status must have been collected by a node that has just started with a new, empty data
-   * directory (the directory in which a node stores its replicas). That node is called "this node"
-   * below. See {@link RolloutLatch}.
+   * status must have been collected by a node that has just started with a new data directory (the
+   * directory in which a node stores its replicas). That node is called "this node" below. See
+   * {@link RolloutLatch}.
    *
    * <p>The replicas in this node's former directory may be gone. The update therefore has to wait
    * if a group could lose its quorum when one more node stops. This check ignores a group in three

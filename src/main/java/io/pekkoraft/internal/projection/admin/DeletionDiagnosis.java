@@ -28,8 +28,8 @@ import java.util.concurrent.CompletionStage;
  *
  * <ul>
  *   <li>How many deleted events does the store hold back for the projection?
- *   <li>Does the projection have a gap, that is, did the store discard events before the projection
- *       had processed them?
+ *   <li>Does the projection have a gap? A gap arises, for example, if the store discards events
+ *       before the projection has processed them.
  * </ul>
  *
  * The reads may be stale, so that the status does not have to wait for a quorum.

@@ -31,8 +31,8 @@ public record SkippedEvent(
   /** The reason why an event was skipped. */
   public enum Reason {
     /**
-     * The handler failed, and the projection has the recovery strategy {@code skip} or {@code
-     * retryAndSkip}.
+     * Processing the event failed, and the projection has the recovery strategy {@code skip} or
+     * {@code retryAndSkip}.
      */
     STRATEGY,
     /** An operator requested the skip with {@code ctl skip} or {@code ProjectionAdmin.skip}. */

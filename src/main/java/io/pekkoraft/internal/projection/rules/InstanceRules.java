@@ -133,13 +133,13 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
    *
    * <p>Two queries by slices of one entity type may overlap, because {@link SliceHandover} then
    * moves the common slices from one instance to the other. However, their ranges must differ,
-   * unless {@code other} owns none of the slices that it reads.
+   * unless {@code other} reads only slice ranges and owns none of their slices.
    *
    * <p>For all other pairs of queries, the rule depends on whether the projection has a view. With
-   * a view, every overlap is rejected, because the view would get the common events twice or not at
-   * all. Without a view, only a switch between a query by slices and another kind of query, such as
-   * a query by tag, is rejected. A request that also lists the recorded source reads both queries,
-   * so it is not a switch.
+   * a view, an overlap in the sense of {@link Feed#mayOverlap} is rejected, because the view would
+   * get the common events twice or not at all. Without a view, only a switch between a query by
+   * slices and another kind of query, such as a query by tag, is rejected. A request that also
+   * lists the recorded source reads both queries, so it is not a switch.
    */
   private void requireNoOverlap(Register request, Instance other) {
     var isSameKey = other.key().equals(request.key());

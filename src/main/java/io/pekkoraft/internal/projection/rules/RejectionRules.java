@@ -67,8 +67,8 @@ record RejectionRules(StoredBuild build) {
   /**
    * Extends the {@link RequestDecision} that retires an instance, so that the decision also removes
    * the rejection of that instance. An operator retires an instance to declare that the application
-   * no longer starts it. Readers can then query the view again, although the view lacks the events
-   * of the instance's tag or entity type.
+   * no longer starts it. Once no rejection is left, readers can query the view again, although the
+   * view lacks the events of the instance's tag or entity type.
    *
    * <p>The rejection remains if that tag or entity type is still among the projection's sources,
    * for example because other instances read other slices of the entity type. A query would then

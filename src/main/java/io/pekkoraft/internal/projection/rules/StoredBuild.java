@@ -190,8 +190,7 @@ final class StoredBuild {
    * deleted before the build read them.
    *
    * @param buildKeys the storage keys of any build of this projection. The build need not have
-   *     started: if an operator forces a rebuild although events have been deleted, this consent is
-   *     recorded before the new build starts
+   *     started: if an operator forces a rebuild, the record is written before the new build starts
    */
   ProjectionGap gapIn(ProjectionKeys buildKeys) {
     return store.get(buildKeys.gap()).map(ProjectionRecords::gap).orElse(ProjectionGap.NONE);

@@ -119,8 +119,7 @@ final class DroppedEntries {
 
   /**
    * Returns a stage that completes when this class has finished its latest write of the offset.
-   * Each commit of processed envelopes waits for the stage, because a commit must name the current
-   * revision of the stored offset, which every write of the offset increments.
+   * Each commit of envelopes waits for the stage, because a commit builds on the stored offset.
    */
   CompletionStage<?> saved() {
     return saved.get();
@@ -194,8 +193,8 @@ final class DroppedEntries {
 
     /**
      * The phase that gives the entry at the offset {@code expected} time to arrive at the run. If
-     * the entry does not arrive, a trial starts. While the run has uncommitted envelopes, the phase
-     * waits again instead.
+     * the entry does not arrive, a trial starts. While the run is not idle, the phase waits again
+     * instead.
      */
     private Behavior<Message> patient(long expected) {
       timers.startSingleTimer(Simple.PATIENCE_ELAPSED, PATIENCE);
@@ -253,9 +252,9 @@ final class DroppedEntries {
      * an envelope since the trial started, has already reached {@code end}, or is stopping.
      *
      * <p>This write cannot race with the commit of a new envelope. The phase sets {@link #saved}
-     * before it checks whether the run has uncommitted envelopes, and the run registers an envelope
-     * as uncommitted before the envelope's commit reads {@link #saved}. So either this phase sees
-     * the envelope, or the commit waits for this write.
+     * before it checks whether the run is idle, and a new envelope ends the run's idleness before
+     * the envelope's commit reads {@link #saved}. So either this phase sees the envelope, or the
+     * commit waits for this write.
      */
     private Behavior<Message> saving(Object start, long end, long checkedTo) {
       var saving = new CompletableFuture<Done>();

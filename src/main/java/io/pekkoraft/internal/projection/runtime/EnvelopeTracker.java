@@ -47,7 +47,7 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private static final int MAX_PENDING = 4096;
 
   /**
-   * An envelope that has not been committed yet.
+   * A pending envelope.
    *
    * @param ordinal the number of envelopes that the run received before this envelope
    * @param createdAt the creation time of the envelope in milliseconds since 1970, or 0 if the
@@ -99,12 +99,14 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private final Map<Object, SharedOffset> sharedOffsets = new ConcurrentHashMap<>();
 
   /**
-   * The pending envelopes, oldest first. The run's stream adds them, and the commits remove them.
+   * The pending envelopes, oldest first. The run's stream adds them, and {@link #committedUpTo}
+   * removes them.
    */
   private final Queue<Pending> pending = new ConcurrentLinkedQueue<>();
 
-  // The ordinals of the last accepted and the last committed envelope. The queue alone does not
-  // show whether envelopes are pending, because it omits envelopes while it is full.
+  // The ordinals of the last accepted envelope and of the last envelope passed to committedUpTo.
+  // The queue alone does not show whether envelopes are pending, because it omits envelopes while
+  // it is full.
   private final AtomicLong lastAccepted = new AtomicLong(-1);
   private final AtomicLong lastCommitted = new AtomicLong(-1);
 
@@ -204,8 +206,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
     // If the source has copied the offset object, it is identical to neither ofEarlier nor ofPart.
-    // The first envelope with this offset could then be either the previous element or the part, so
-    // leave partOf empty for it.
+    // Unless ofEarlier is null, the first envelope with this offset could then be either the
+    // previous element or the part, so leave partOf empty for it.
     var partOf =
         shared
             .filter(it -> it.ofEarlier() == null || it.ofPart() == offset || repeatsOffset)

@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * A <em>directive</em> is a change of the projection's stored state that requires a restart (see
  * {@link InstanceDirectives}). For example, an operator may pause the projection, drop (remove) it,
- * or rebuild it so that it processes all events again. The actor polls the stored state once per
+ * or rebuild it so that it processes its source again. The actor polls the stored state once per
  * second. A paused instance is in the phase {@code running}, with a run that reads nothing, as in
  * Pekko's own projections. An instance of a dropped projection is in the phase {@code waiting}
  * until a newly started instance creates the projection again.
@@ -427,8 +427,9 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * Reads the stored state, and tries again to acquire any slices that another instance still owns.
-   * Slices move between instances when the number of instances changes (see {@code SliceHandover}).
+   * Reads the stored state, and tries again to acquire any slices that this instance reads but
+   * another instance still owns. Slices move between instances when the number of instances changes
+   * (see {@code SliceHandover}).
    *
    * <p>The read may be stale. If the response is missing a write that this instance has already
    * seen, then either the responding replica is behind, or the write is lost. A write can be lost

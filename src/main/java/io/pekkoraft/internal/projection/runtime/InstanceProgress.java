@@ -50,7 +50,7 @@ final class InstanceProgress {
   /**
    * The number of idle checks after which the failures of the instance are forgotten, as they are
    * after a commit. The {@link InstanceActor} checks the run about once a second. A check is idle
-   * if the run has no uncommitted envelopes.
+   * if the run has handled and committed all its envelopes.
    */
   private static final int IDLE_POLLS = 60;
 
@@ -134,7 +134,7 @@ final class InstanceProgress {
                 located.map(EnvelopeFailed::offset)));
   }
 
-  /** Records that the run had no uncommitted envelopes at the actor's periodic check. */
+  /** Records that the run was idle at the actor's periodic check. */
   void wasIdle() {
     if (++idlePolls >= IDLE_POLLS) {
       forgetFailures();

@@ -337,7 +337,7 @@ final class ProjectionRun<O, E> {
    * instance needs no initial offset, and the table from which the application reads that offset
    * may have been removed long ago. The failure is therefore postponed while a takeover is
    * possible: the returned stage completes with the failure, and the run throws it only if an
-   * envelope arrives. A takeover restarts the instance before then (see {@link #sharesOf}).
+   * envelope arrives before a takeover restarts the instance (see {@link #sharesOf}).
    *
    * <p>If no instance owns slices, there is nothing to take over, and the returned stage fails.
    */
@@ -354,10 +354,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the initial offset. A view will lack the events up to that offset. The store keeps a
-   * list of the events that a projection has deliberately not processed, which operators see in the
-   * projection status. For a view, an offset other than {@code NoOffset} is therefore also added to
-   * that list.
+   * Stores the initial offset. A view will lack the events up to that offset, and its status must
+   * say so. The store keeps a list of the events that a projection has deliberately not processed.
+   * For a view, an offset other than {@code NoOffset} is therefore also added to that list.
    */
   private CompletionStage<Done> saveInitial(O offset) {
     if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
@@ -457,9 +456,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Verifies an envelope and, if it passes, records it as pending (accepted, but not yet
-   * committed). Returns false if the source's {@code verifyOffset} rejects the offset, in which
-   * case the envelope is dropped.
+   * Verifies an envelope and, if it passes, records it as pending (accepted, but not yet both
+   * handled and committed). Returns false if the source's {@code verifyOffset} rejects the offset,
+   * in which case the envelope is dropped.
    *
    * <p>The source is not asked to verify a {@code MergeableOffset}, which holds the offsets of
    * partitions. The verification of Kafka's source is meant to reject partitions that have moved to
@@ -486,8 +485,9 @@ final class ProjectionRun<O, E> {
     } else {
       verifyOrder(() -> order.verify(received));
       // Mark the envelope as pending before recording its offset. While no envelope is pending,
-      // DroppedEntries advances the stored offset past events that the source has filtered out.
-      // With the opposite order, it could also advance the offset past this unprocessed envelope.
+      // DroppedEntries advances the stored offset past events or durable states that the source has
+      // filtered out. With the opposite order, it could also advance the offset past this
+      // unprocessed envelope.
       intake.accept(received);
       offsets.receive(offset);
     }
@@ -661,8 +661,8 @@ final class ProjectionRun<O, E> {
    *       view wrong, for example if two instances would read the same events (see {@link
    *       RecordedSources}).
    *   <li>Any write of the offset by {@link DroppedEntries}. While the run is idle, that class
-   *       advances the stored offset past events that produce no envelope, for example because the
-   *       source filters them out.
+   *       advances the stored offset past events or durable states that produce no envelope, for
+   *       example because the source filters them out.
    * </ul>
    */
   CompletionStage<?> sourcesRecorded() {
@@ -698,7 +698,8 @@ final class ProjectionRun<O, E> {
 
   /**
    * Stores an offset that does not belong to an envelope. {@link DroppedEntries} uses this method
-   * to move past events that the source has filtered out. If the write fails, the run fails.
+   * to move past events or durable states that the source has filtered out. If the write fails, the
+   * run fails.
    */
   CompletionStage<Done> saveOffset(Object offset) {
     return failingRun(

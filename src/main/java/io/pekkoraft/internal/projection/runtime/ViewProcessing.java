@@ -248,8 +248,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Commits as many of the pending steps as fit in one transaction, and removes them from {@link
-     * #steps}. If the result contains a failure, it is the failure of the first remaining step.
+     * Tries to commit some or all of the pending steps in one transaction, and removes the
+     * committed steps from {@link #steps}. If the result contains a failure, it is the failure of
+     * the first remaining step.
      */
     CompletionStage<Optional<Throwable>> commitSome() {
       return writer

@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 
 /**
  * The stored information about the gaps of one build of a projection (its offsets and rows since
- * its creation or a rebuild). Deleted events stay in the store for a while. A build has a
- * <em>gap</em> if the store has discarded such events before the build had read them. {@code
+ * its creation or a rebuild). Deleted events may stay in the store for a while. A build has a
+ * <em>gap</em> if the store has discarded deleted events before the build had read them. {@code
  * GapDetector} detects gaps and updates this record.
  *
  * <p>The offsets in this record are positions in the order of all writes to the event store. An
@@ -53,7 +53,7 @@ public record ProjectionGap(
 
   /**
    * An instance that was not allowed to start because of a gap, in a projection that fills a view.
-   * The application's reads of the view fail if the build from which they read has such a record.
+   * The view's readers cannot read rows from a build that has such a record.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param feed the tag or slice range that the instance would have read, and that is therefore

@@ -9,7 +9,7 @@ import java.util.Optional;
  * A reference to an envelope that a projection has skipped, that is, passed without processing it.
  * The event store (this library's storage for Pekko Persistence) keeps a list of these records for
  * operators. A record is normally stored in the same commit that advances the projection's offset
- * past the envelope, and never later.
+ * past the envelope.
  *
  * <p>A record contains neither the envelope's payload nor an exception message, so erasing an
  * entity's data does not require a change to the list.

@@ -164,7 +164,7 @@ public record ViewState(
    * waited longest goes first. All times are in milliseconds. Wrong clocks can reduce fairness, but
    * do not affect correctness.
    *
-   * @param waitingSince the time of the run's first attempt to commit the transaction
+   * @param waitingSince the time at which the run started to work on the transaction
    * @param madeAt the time at which the store recorded the reservation
    * @param duration the time after which the reservation expires, so that other runs can continue
    *     if the reserving run has died

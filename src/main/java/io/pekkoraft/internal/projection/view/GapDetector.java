@@ -54,10 +54,11 @@ import org.apache.pekko.Done;
  * passed offset 80, nothing would reveal the gap any more. So the instance's query continues only
  * after the gap has been recorded.
  *
- * <p>An entity is <em>removed</em> if an operator or the application deletes it as a whole by
- * naming its id. A build <em>from scratch</em> relies on no results of an earlier build or of
- * another projection. Such a build ignores the entities that were removed before it began to read,
- * so their swept events are not a gap. See {@link SourceStarts}.
+ * <p>An entity is <em>removed</em> if it is deleted as a whole with the command {@code
+ * delete-entity} or {@code erase}, or by the application through {@code StoredEntities}. A build
+ * <em>from scratch</em> relies on no results of an earlier build or of another projection. Such a
+ * build ignores the entities that were removed before it began to read, so their swept events are
+ * not a gap. See {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 

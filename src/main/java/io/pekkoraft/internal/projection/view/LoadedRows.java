@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * loaded from the store. Only one thread at a time may use an object of this class.
  *
  * <p>The rows are read at different times, so they may be inconsistent with each other. In that
- * case the store, which validates all reads when the transaction commits, rejects the commit, and
+ * case the store, which validates the reads when the transaction commits, rejects the commit, and
  * the transaction is retried.
  */
 final class LoadedRows {

@@ -344,7 +344,7 @@ final class RowCodec<R> {
       row = decode(stored.key(), stored.value().orElseThrow());
     } catch (RowFault.Unreadable e) {
       if (isTimeout(e)) {
-        // Abort the check, because each further row would wait for the same serializer timeout.
+        // Abort the check, because each further row could wait for the same serializer timeout.
         throw e;
       }
       // Ignore an unreadable row here. It fails only the operations that read it, so that a handler

@@ -106,8 +106,9 @@ final class ViewWait {
   }
 
   /**
-   * Starts waiting until the view includes all events of its sources that were acknowledged before
-   * this call. The caller must call {@link #expire} when the timeout has elapsed.
+   * Starts waiting until the view includes all events or durable states of its sources that were
+   * acknowledged before this call. The caller must call {@link #expire} when the timeout has
+   * elapsed.
    */
   static ViewWait forCurrent(
       StoredProjection stored, List<String> sources, Duration timeout, LongSupplier nanoTime) {
@@ -178,7 +179,7 @@ final class ViewWait {
    * obstacle. Such a reply means that further checks must show whether the view includes the goal.
    * The wait fails if the goal can never be reached. If the store has only one event group, this
    * method calls {@link #finish} directly. Otherwise, it first searches the groups for unprocessed
-   * events, which the leader cannot do, and waits again if it finds any.
+   * events or durable states, which the leader cannot do, and waits again if it finds any.
    *
    * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
    *     or an earlier event of the same entity

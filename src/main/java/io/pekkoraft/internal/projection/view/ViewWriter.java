@@ -223,10 +223,11 @@ public final class ViewWriter {
   }
 
   /**
-   * Handles a transaction that failed because the handler queried an index that is still being
-   * filled: pauses briefly, and then returns a result without a commit. The run must not fail in
-   * this case, because the run itself fills the index, concurrently with its transactions. Any
-   * other failure is passed on.
+   * Handles a transaction that failed because the handler queried an index that cannot answer
+   * queries, for example because it is still being filled. The method pauses briefly, and then
+   * returns a result without a commit. The run must not fail while an index is being filled,
+   * because the run itself fills the index, concurrently with its transactions. Any other failure
+   * is passed on.
    */
   private CompletionStage<Result> awaitIndex(Throwable failure) {
     if (!(ExceptionCauses.unwrapped(failure) instanceof LoadedRows.IndexIncomplete refusal)) {

@@ -39,8 +39,8 @@ import java.util.Optional;
  * @param bytes the total compressed size of all segments so far, including the segments that have
  *     expired because they were older than the retention period
  * @param elapsedMillis the clock that measures the retention period and the intervals of periodic
- *     tasks, such as base backups. It is the sum of the {@link ElapsedTime} that all archivers have
- *     measured, and does not advance while no node is running
+ *     tasks. It is the sum of the {@link ElapsedTime} that all archivers have measured, and does
+ *     not advance while no node is running
  * @param generations the archive generations that have segments and have not expired, oldest first.
  *     The list is empty only before the first segment
  * @param times the time ranges in which the timestamps of writes are reliable enough for a restore

@@ -120,7 +120,10 @@ final class ArchiveScrub {
     this.throttle = throttle;
   }
 
-  /** Returns the interval at which the scrub verifies the segments after the newest base backup. */
+  /**
+   * Returns the intended maximum time between the starts of two scrub passes, whether short or
+   * full.
+   */
   static Duration shortPassInterval(ArchiveSettings settings) {
     return Collections.min(List.of(SHORT_PASS_INTERVAL, settings.scrubInterval()));
   }

@@ -112,7 +112,7 @@ interface ArchivedCluster {
   /**
    * Returns true if this node runs plain groups, which are Raft groups whose peers the application
    * spawns itself. The archive contains the data of these groups only in its base backups (full
-   * backups), so a base backup is then taken every day.
+   * backups), so these groups need a base backup every day.
    */
   boolean hasPlainGroups();
 

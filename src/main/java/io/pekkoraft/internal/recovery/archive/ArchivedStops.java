@@ -184,9 +184,9 @@ public record ArchivedStops(Archive archive) {
       if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
-        // While the promotion is recorded, no node of the former cluster accepts writes again
-        // (unless it runs with archive.final-segment = off). That is true even if a `ctl open` that
-        // lost the race with the promotion has marked the stop as resumed.
+        // While the promotion is recorded, no closed node of the former cluster accepts writes
+        // again (unless it runs with archive.final-segment = off). That is true even if a `ctl
+        // open` that lost the race with the promotion has marked the stop as resumed.
         return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();

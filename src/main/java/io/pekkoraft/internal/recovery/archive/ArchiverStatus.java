@@ -9,7 +9,7 @@ import java.util.Optional;
  * continuous backup). The {@code Archiver} can block for minutes when it accesses the
  * <em>location</em>, where the archive is stored. It therefore publishes this value for threads
  * that must not wait. Every node has an {@code Archiver}, but only one node at a time, the
- * <em>uploading node</em>, writes to the archive.
+ * <em>uploading node</em>, uploads segments.
  *
  * <p>A segment (an uploaded object with writes) starts with a catalog, the table of contents of the
  * archive. A segment is <em>confirmed</em> when the node has successfully read it, or at least its

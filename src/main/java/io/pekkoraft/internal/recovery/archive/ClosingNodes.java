@@ -46,7 +46,7 @@ interface ClosingNodes {
    *     writes)
    * @param object the name of that segment's object in the archive
    * @param machines the archive folder with the latest snapshots of the Raft groups that run the
-   *     application's state machines, or empty if there is no such group
+   *     application's state machines, or empty if there is no such folder
    */
   record Archived(long segment, String object, Optional<String> machines) {}
 

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  * search. One upload every 5 seconds (the default) makes 17,280 segments a day, and searching them
  * takes about 40 requests.
  *
- * @param lastGeneration the highest archive generation number for which the search found a marker;
- *     0 if it found none
+ * @param lastGeneration the result of the search for markers. It is normally the number of the
+ *     newest archive generation, or 0 if there is no archive
  * @param catalog the catalog of the newest segment that can be read completely. The node that
  *     uploaded the segment might not have verified the upload yet
  * @param damage the read error, if a newer segment exists but cannot be read

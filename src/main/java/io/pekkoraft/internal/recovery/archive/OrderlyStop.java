@@ -39,15 +39,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ensures that the backup archive receives the last writes when a cluster is stopped on purpose.
- * Each node with an archive has one instance, which handles two cases:
+ * Coordinates the upload of the last writes to the backup archive when a cluster is stopped on
+ * purpose. Each node with an archive has one instance, which handles two cases:
  *
  * <ul>
  *   <li>For {@code ctl close}, it starts a {@link StopAttempt}, which closes the cluster for writes
  *       so that a standby (a copy of the data that follows the archive) can take over without
  *       losing data. {@code ctl open} reverses this.
  *   <li>During a coordinated shutdown, it starts a {@link ShutdownUpload}. If the whole cluster is
- *       shutting down, that job keeps the nodes running until the last upload has finished.
+ *       shutting down, that job keeps the nodes running for the last upload.
  * </ul>
  *
  * This class also sends the requests of these jobs to the nodes, and answers such requests on this
@@ -112,8 +112,8 @@ public final class OrderlyStop {
    *     object with writes) from the configured archive location; see {@link
    *     DurableWriteGate#check}
    * @param archiveAll uploads all data that has been acknowledged so far to the archive. This
-   *     covers both the event store (the replicated journal) and the application's own state
-   *     machines; see {@link ArchiveNode#archiveAll}
+   *     covers both the event store (the replicated journal) and the state machines that {@code
+   *     ClusterRaft} runs; see {@link ArchiveNode#archiveAll}
    * @param threads the executor for work that accesses the archive, which may block
    */
   OrderlyStop(

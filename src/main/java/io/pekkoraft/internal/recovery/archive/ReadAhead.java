@@ -9,8 +9,7 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Downloads the next segments (the numbered objects that contain the writes) of the backup archive
- * while a restore or a standby (a copy of the data that follows the archive) applies the current
- * segment.
+ * while the caller processes the current segment.
  *
  * <p>With one segment every 5 seconds, one week of archive has 120,000 segments, most of which are
  * small. Requesting them one after the other, at 20 ms each, would add 40 minutes to a restore.

@@ -35,8 +35,8 @@ import java.util.Optional;
  *       and the start time of the archiver's round. The last range is called <em>open</em> as long
  *       as readings can extend it. The range is closed if a reading is untrusted, if the time has
  *       stepped back, or if all nodes were down for more than a minute. The {@link ClusterClock}
- *       marks a reading as untrusted if no majority of the nodes agrees on the time, or if the
- *       clocks have recently jumped.
+ *       marks a reading as untrusted if no majority of the nodes agrees on the time, and may also
+ *       do so if the clocks have recently jumped.
  *   <li>{@link #trusted} resolves contradictions between the ranges. Contradictions arise because a
  *       process that starts with a wrong clock observes no jump, and therefore trusts that clock.
  * </ol>

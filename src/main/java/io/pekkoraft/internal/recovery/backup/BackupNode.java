@@ -22,7 +22,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The extension through which a node takes backups. It provides each new backup as a stream, which
+ * The extension through which a node takes backups. It can provide a new backup as a stream, which
  * a {@link BackupWriter} stores. It also exchanges information about the last complete backup with
  * the other nodes, so that any node can report that backup. This class is thread-safe.
  */

@@ -71,7 +71,7 @@ public record NewCluster(
    *
    * @param groups the number of event groups, or 0 if the cluster has no event store
    * @param replicas the number of replicas of each event group and machine group
-   * @param isCluster true if the restored nodes run on Pekko Cluster
+   * @param isCluster true if the library places groups on the nodes of a Pekko Cluster
    * @param peers the peer ids of each plain group, keyed by group name. Each list is in the order
    *     of the data directories
    */

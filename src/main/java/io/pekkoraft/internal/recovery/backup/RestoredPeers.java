@@ -35,9 +35,9 @@ public final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Writes the peers of one data directory. If the restored nodes run on Pekko Cluster, also writes
-   * the directory id and the placement table. This method can block for several seconds, because it
-   * starts an actor system.
+   * Writes the peers of one data directory. If the library places groups on the nodes of a Pekko
+   * Cluster, also writes the directory id and the placement table. This method can block for
+   * several seconds, because it starts an actor system.
    *
    * @param id the id of the data directory. If {@code cluster} has no directory with this id, no
    *     peers are written

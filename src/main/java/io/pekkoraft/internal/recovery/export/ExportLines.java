@@ -113,10 +113,9 @@ final class ExportLines {
   }
 
   /**
-   * Returns the offset ranges from which no query may resume. Any writes in such a range were
-   * discarded, for example by a restore from a backup, so a reader with such an offset has seen
-   * writes that no longer exist. Equal ranges of adjacent slices are merged into one {@link
-   * ExportLine.Gap}.
+   * Returns the offset ranges from which no query of a slice may resume. The slice has no writes in
+   * such a range, for example because a restore from a backup has discarded them. Equal ranges of
+   * adjacent slices are merged into one {@link ExportLine.Gap}.
    */
   private static List<ExportLine.Gap> gaps(Supplier<Stream<GroupContent>> groups, long end) {
     var gaps = new ArrayList<ExportLine.Gap>();

@@ -128,7 +128,7 @@ public final class Standby implements BackgroundJob {
   /**
    * The time of the cut, truncated to the minute, at which this node last checked the archive for
    * new snapshots of the application's state machines; see {@link #keepSnapshots}. The next field
-   * holds the {@link ArchiveTail#snapshotsVersion} that the node found then.
+   * holds the version of the snapshots that the node found then.
    */
   private Instant snapshotsMinute = Instant.MIN;
 
@@ -597,8 +597,7 @@ public final class Standby implements BackgroundJob {
       // belongs to another cluster.
       refresh();
     } catch (BackupException e) {
-      // Ignore the failure, because the former cluster's archive may have been deleted since the
-      // promotion.
+      // Ignore the failure, because the former cluster's archive may have been deleted.
     }
     decided.takeover().ifPresent(this::requireNotAbandoned);
     if (!decided.cluster().shape().isCluster() || options.run().isPresent()) {

@@ -86,7 +86,7 @@ final class StandbyData implements AutoCloseable {
    * @param written the cut beyond which the databases contain no write
    * @param erasedAt a segment number. The databases' files contain no data that the former cluster
    *     erased (removed from its own files) before it archived that segment. The number starts as
-   *     the segment at which the base backup was taken, and {@link StandbyData#onRewritten}
+   *     the segment after which the base backup was taken, and {@link StandbyData#onRewritten}
    *     advances it
    */
   private record Note(

@@ -153,7 +153,7 @@ final class StandbyDirectory implements AutoCloseable {
    * Describes the restore that has finished a directory, so that a repeated command can check that
    * it requests the same data. It is not stored for a promotion or a {@link LocalRestore}.
    *
-   * @param source the id of the archived cluster; see {@link StandbyCoordination.Plan#source}
+   * @param source the id of the restore's source; see {@link StandbyCoordination.Plan#source}
    * @param options the options of the command; see {@link StandbyCoordination.Plan#options}
    * @param time the time as of which the data was restored
    */

@@ -203,7 +203,7 @@ final class StandbyReplay implements AutoCloseable {
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {
     triedBases.values().removeIf(since -> since.hasPassed(BASE_PAUSE));
     Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
-    // Prefer the base backup that was planned for the restore. A later base backup also leads to
+    // Prefer the base backup that was planned for the restore. A later base backup may also lead to
     // the goal if nothing was written between the goal and that backup. However, the operator may
     // have chosen a goal before that backup precisely because the backup is corrupt.
     var base =

@@ -34,8 +34,8 @@ public record StandbyStatus(
   /**
    * The status of one node of the standby, according to its latest report.
    *
-   * @param asOf the time up to which the node has all writes of its Raft groups, or empty if the
-   *     node's restored data is incomplete or corrupt
+   * @param asOf the time up to which the node has restored the writes, or empty if the node's
+   *     restored data is incomplete or corrupt
    * @param lagSeconds the number of seconds from {@code asOf} until now. The lag also grows if the
    *     archive itself receives no new segments
    */

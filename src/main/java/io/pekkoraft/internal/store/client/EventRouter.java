@@ -43,11 +43,11 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>This node's table must have the same id as the cluster's table. Otherwise, the node may
  *       have joined the cluster of another event store.
- *   <li>The table must record this node, unless the downing provider of another library is used.
- *       Nodes that restart and cannot reach the existing Pekko Cluster may form a new one. They
- *       first wait long enough for the recorded members of the existing cluster to stop. They would
- *       not wait for an unrecorded node, so an entity could run on that node and in the new cluster
- *       at the same time.
+ *   <li>The table must record this node or its data directory, unless the downing provider of
+ *       another library is used. Nodes that restart and cannot reach the existing Pekko Cluster may
+ *       form a new one. They first wait long enough for the recorded members of the existing
+ *       cluster to stop. They would not wait for an unrecorded node, so an entity could run on that
+ *       node and in the new cluster at the same time.
  * </ul>
  *
  * The {@link Placement} can also {@linkplain Placement#refused reject} this node, for example

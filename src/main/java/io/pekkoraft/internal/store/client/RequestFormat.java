@@ -194,7 +194,7 @@ public final class RequestFormat {
       return add(manifest, type, cbor(mapper.constructType(type)), result);
     }
 
-    /** Registers a kind of request with handwritten formats for the request and the result. */
+    /** Registers a kind of request with the given formats for the request and the result. */
     public <Q extends EventRequest<R>, R> Builder add(
         String manifest, Class<Q> type, Format<Q> request, Format<R> result) {
       kinds.add(new Kind<>(manifest, type, request, result));

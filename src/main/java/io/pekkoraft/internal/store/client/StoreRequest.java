@@ -75,7 +75,7 @@ public final class StoreRequest<R> implements WriterClient.Message {
    * Returns true if a request is retried after this failure. A request is retried even after an
    * unknown outcome, because the group's writer (the actor that serves requests on the leader's
    * node) normally recognizes a write that it has already stored. {@link #mayHideEarlierAttempt}
-   * describes the exceptions.
+   * describes two exceptions.
    */
   static boolean repeatsAfter(@Nullable Throwable failure) {
     return failure instanceof NotLeader

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Requests wait in one {@link CallQueue} for each {@link Workload}, and are sent in
  * <em>lists</em> of one or more requests. {@link RequestRetrier} finds the leader and delivers each
- * list, as it does for the commands of any other Raft group (thesis §6.2). If a request of a list
+ * list, as it does for the commands of an ordinary Raft group (thesis §6.2). If a request of a list
  * fails with an error that allows a retry, the request is sent again in a later list until it times
  * out.
  */

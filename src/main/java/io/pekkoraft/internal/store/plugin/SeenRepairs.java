@@ -7,9 +7,9 @@ import org.apache.pekko.actor.ActorRef;
 
 /**
  * Remembers, for each persistent actor, which repair of its entity was the latest when the actor
- * recovered. A repair is a change that a tool makes to the stored data without the actor, such as
- * replacing an event. It is identified by its offset, which is its position in the order of all
- * writes to the event store.
+ * recovered. A repair is an administrative change of the entity's history, such as replacing an
+ * event. It is identified by its offset, which is its position in the order of all writes to the
+ * event store.
  *
  * <p>The plugins add this offset to the actor's {@link Fenced} requests, such as saving a snapshot
  * or deleting events. The store rejects these requests if the entity has been repaired again since,

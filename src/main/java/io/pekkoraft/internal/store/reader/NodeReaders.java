@@ -121,10 +121,9 @@ public final class NodeReaders {
    * <p>If deleted events were physically removed from the store before the reader read them, the
    * reader has found a <em>gap</em>.
    *
-   * @param removedTo lets a projection ignore deleted entities. It maps each feed (such as one tag)
-   *     to an offset. If a whole entity was deleted at or before this offset, the reader omits the
-   *     entity's events, and reports no gap for them. No entity is ignored in a feed that is not in
-   *     the map
+   * @param removedTo maps each feed (such as one tag) to the offset that is described at {@link
+   *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}. The offset is 0 for a feed that
+   *     is not in the map
    * @param onGap called when the reader finds a gap. The reader delivers no further entry until the
    *     returned stage completes, and fails if the stage fails. The callback must not block
    */

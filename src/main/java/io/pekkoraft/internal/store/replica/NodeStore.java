@@ -238,13 +238,13 @@ public final class NodeStore implements Extension, AutoCloseable {
    * Estimates the cost of one full pass of the scrub, in bytes. The scrub is limited to a number of
    * bytes per second on each node, and this cost counts toward that limit. This method blocks.
    *
-   * <p>The scrub checks each local replica in two ways. First, it verifies the checksums of the
-   * replica's files, which costs their size. Second, it compares the replica's data with the
-   * group's replicas on other nodes, which costs the uncompressed size plus {@link
+   * <p>In a cluster, the scrub checks each local replica in two ways. First, it verifies the
+   * checksums of the replica's files, which costs their size. Second, it compares the replica's
+   * data with the group's replicas on other nodes, which costs the uncompressed size plus {@link
    * PinnedHandle#KEY_COST} for each key. The second cost is counted {@code compared} times, because
    * the other nodes run their own comparisons, and may each ask this node to read the same data.
    *
-   * @param compared the number of replicas in a group, including the local replica
+   * @param compared the number of replicas that are compared, including the local replica
    */
   public long scrubBytes(int compared) {
     return replicas().stream()

@@ -6,8 +6,7 @@ import java.util.function.BiPredicate;
 
 /**
  * A consistent, read-only view of a replica's key-value data as of one batch, which is a numbered,
- * atomic set of puts and deletes. Later batches do not change what the handle returns. Keys are
- * ordered as unsigned bytes.
+ * atomic set of puts and deletes. Keys are ordered as unsigned bytes.
  *
  * <p>The methods block, and throw a {@link StoreException} if the disk fails.
  */

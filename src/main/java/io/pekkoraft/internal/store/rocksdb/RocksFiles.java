@@ -125,8 +125,8 @@ final class RocksFiles {
   /**
    * Checks the directory before RocksDB opens it, and throws {@link Damaged} if it is marked as
    * damaged, if CURRENT of an existing database is missing or names no existing MANIFEST, or if a
-   * record of the MANIFEST has a wrong length. With such corruption, RocksDB would either delete
-   * intact table files or report what looks like a disk failure.
+   * record of the MANIFEST has a wrong length. With such corruption of CURRENT or the MANIFEST,
+   * RocksDB would either delete intact table files or report what looks like a disk failure.
    */
   void checkBeforeOpening() throws IOException {
     damage = mark();

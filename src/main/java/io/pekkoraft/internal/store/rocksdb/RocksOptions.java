@@ -99,7 +99,7 @@ final class RocksOptions implements AutoCloseable {
             .setBlockSize(8 * 1024)
             .setFilterPolicy(own(new BloomFilter(10)))
             // Partition the indexes and filters and keep them in the block cache, because they grow
-            // with the data and would otherwise use unbounded memory.
+            // with the data.
             .setCacheIndexAndFilterBlocks(true)
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true)

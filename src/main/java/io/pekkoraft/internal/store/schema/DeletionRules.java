@@ -171,10 +171,9 @@ final class DeletionRules {
   }
 
   /**
-   * Wraps a deletion so that it also raises the {@link RepairFence}, which then rejects the
-   * requests that were prepared before the deletion. A request that needs several batches is
-   * executed once for each batch. The fence is raised only in the last batch, because it would
-   * otherwise reject the next execution of this same request.
+   * Wraps a deletion so that it also raises the {@link RepairFence}. A request that needs several
+   * batches is executed once for each batch. The fence is raised only in the last batch, because it
+   * would otherwise reject the next execution of this same request.
    */
   private RequestDecision<Done> asRepair(RequestDecision<Done> deletion) {
     return change -> {

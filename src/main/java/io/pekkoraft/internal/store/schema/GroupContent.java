@@ -40,8 +40,8 @@ import java.util.function.ObjLongConsumer;
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) deletes an entity as a whole. Each removal has its
  * own {@linkplain RemovalMarks removal marks}. These are like deletion marks, but additionally
- * record the offset of the removal, because a projection that starts after the removal ignores the
- * entity.
+ * record the offset of the removal, because a projection that starts from scratch after the removal
+ * ignores the entity.
  */
 public record GroupContent(ReadHandle handle) {
   /**

@@ -46,16 +46,16 @@ import java.util.zip.CRC32C;
  * t offset                an earlier time mark, which starts at the offset
  * </pre>
  *
- * <p><b>Deletions.</b> A deletion hides data, and a <em>sweep</em> drops its keys, in the same
- * write or later in the background. The sweep <em>holds</em> (keeps) deleted events that a
- * projection has not processed yet, but only until their deletion reaches a certain age. To
- * determine that age, the hold mark lists the id's deletions whose events are not swept yet, each
- * with its offset.
+ * <b>Deletions.</b> A deletion hides data, and a <em>sweep</em> drops its keys, in the same write
+ * or later in the background. The sweep <em>holds</em> (keeps) deleted events that a projection has
+ * not processed yet, but only until their deletion reaches a certain age. To determine that age,
+ * the hold mark lists the id's deletions whose events are not swept yet, each with its offset.
  *
- * <p>A <em>removal</em> is a deletion of a whole entity, after which new projections ignore the
- * entity. The field "removal" is the offset of that deletion, and "tombstone" is the sequence
- * number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a tag. The marks
- * with a topic let a projection detect that events were swept before it processed them.
+ * <p>A <em>removal</em> is a deletion of a whole entity, after which projections that start from
+ * scratch ignore the entity. The field "removal" is the offset of that deletion, and "tombstone" is
+ * the sequence number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a
+ * tag. The marks with a topic let a projection detect that events were swept before it processed
+ * them.
  *
  * <pre>
  * g slice id              sweep mark: the id has deleted data that must still be swept
@@ -67,10 +67,10 @@ import java.util.zip.CRC32C;
  * a slice age             a signal to the replicas: see below and {@link EarlierDeletion}
  * </pre>
  *
- * <p>The key {@code a} is never stored. The replicas must erase the bytes of deleted data from
- * their files within a deadline that counts from the deletion, not from the sweep. A batch of
- * writes that sweeps data can therefore contain a delete of this key, which only tells the replicas
- * that the data was deleted "age" milliseconds ago.
+ * The key {@code a} is never stored. The replicas must erase the bytes of deleted data from their
+ * files within a deadline that counts from the deletion, not from the sweep. A batch of writes that
+ * sweeps data can therefore contain a delete of this key, which only tells the replicas that the
+ * data was deleted "age" milliseconds ago.
  *
  * <p><b>Repairs.</b> A repair is an administrative change to an entity's history, such as replacing
  * the payload of an event. An undeletion writes a deleted entity again, from the backup archive,
@@ -82,11 +82,11 @@ import java.util.zip.CRC32C;
  * z slice offset          the offset range of an {@link Undeletion}'s events; it ends at "offset"
  * </pre>
  *
- * <p><b>Offsets from which no query may resume.</b> A <em>gap</em> is a range of offsets whose
- * writes, if there were any, have been discarded, for example by a restore. A gap applies to a
- * range of slices, and "firstSlice" is the first of them. An <em>import</em> copies writes, with
- * their offsets and gaps, from another store. The number "gapSet" identifies the list of gaps that
- * an import has copied, so that the gaps of an earlier import can be ignored.
+ * <b>Offsets from which no query may resume.</b> A <em>gap</em> is a range of offsets whose writes,
+ * if there were any, have been discarded, for example by a restore. A gap applies to a range of
+ * slices, and "firstSlice" is the first of them. An <em>import</em> copies writes, with their
+ * offsets and gaps, from another store. The number "gapSet" identifies the list of gaps that an
+ * import has copied, so that the gaps of an earlier import can be ignored.
  *
  * <p>If a clock was ahead, a discarded write may have an offset that the group has not reached yet.
  * A query that resumes from that offset is rejected because the offset is too high. The key {@code
@@ -99,9 +99,9 @@ import java.util.zip.CRC32C;
  * i slice gapSet offset   an imported gap that ends at the offset
  * </pre>
  *
- * <p><b>The group as a whole.</b> When the number of groups changes, a new group may receive the
- * same key, such as {@code n}, from several old groups. Each copy is stored under {@code m},
- * followed by the number of its old "group" and the original "key". The copies are then merged.
+ * <b>The group as a whole.</b> When the number of groups changes, a new group may receive the same
+ * key, such as {@code n}, from several old groups. Each copy is stored under {@code m}, followed by
+ * the number of its old "group" and the original "key". The copies are then merged.
  *
  * <pre>
  * n                       the last offset that the group has assigned
@@ -111,8 +111,8 @@ import java.util.zip.CRC32C;
  * m group key             a key of an old group: see {@link RegroupedGroupSetup}
  * </pre>
  *
- * <p>Every new kind of key must also be added to {@link Regrouping}, which distributes the keys
- * when the number of groups changes.
+ * Every new kind of key must also be added to {@link Regrouping}, which distributes the keys when
+ * the number of groups changes.
  */
 public final class Keys {
   static final int MAX_NAME_BYTES = SizeLimit.MAX_NAME_BYTES;

@@ -75,9 +75,9 @@ public final class MutationBuilder {
     REPEAT_AND_SWEEP,
     /**
      * The request is a read from a projection whose view (its read model) is only partly updated.
-     * This happens while a large commit of the projection is being applied to the view's rows in
-     * several Raft commands. The read commits nothing. The writer first runs a {@link Sweep} that
-     * updates the remaining rows, and then executes the read again.
+     * This happens while a large change is being applied to the view's rows in several Raft
+     * commands. The read commits nothing. The writer first runs a {@link Sweep} that updates the
+     * remaining rows, and then executes the read again.
      */
     WAIT;
 

@@ -18,9 +18,9 @@ import java.util.Optional;
  * writes. It is derived from the clock, and also encodes the slice of the write. Each Raft group of
  * the event store holds a range of slices.
  *
- * <p>A restore or a loss-of-quorum recovery discards the latest writes. A query or projection may
- * already have read those writes, and would silently continue with inconsistent state if it were
- * allowed to resume. An offset is not part of the history in two cases:
+ * <p>A restore or a loss-of-quorum recovery may discard the latest writes. A query or projection
+ * may already have read those writes, and would silently continue with inconsistent state if it
+ * were allowed to resume. An offset is not part of the history in two cases:
  *
  * <ul>
  *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one

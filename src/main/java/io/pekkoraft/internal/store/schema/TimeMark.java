@@ -49,8 +49,9 @@ import java.util.Optional;
  *     the true time of the writes. A search uses the later of the two, unless that time is in the
  *     future
  * @param baselineStart the time at which the baseline of the writes started, which identifies that
- *     baseline; see {@link ClusterClock.Moment#baselineStart}. If the clocks were wrong during this
- *     mark, a search treats its writes as made at the start of the next baseline
+ *     baseline; see {@link ClusterClock.Moment#baselineStart}. If a search detects that the clocks
+ *     were wrong during this mark, it treats the mark's writes as made at the start of the next
+ *     baseline
  */
 public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;

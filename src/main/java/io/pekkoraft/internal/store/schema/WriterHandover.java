@@ -98,8 +98,8 @@ public record WriterHandover(
   }
 
   /**
-   * Returns the offset of the last write that the read handle includes, or 0 for an empty group.
-   * All later writes have higher offsets.
+   * Returns the highest offset that the read handle includes, or 0 for an empty group. All later
+   * writes have higher offsets.
    */
   public static long lastOffset(ReadHandle handle) {
     return numberAt(Keys.LAST_OFFSET, handle);

@@ -81,7 +81,7 @@ record SpanComparison(
               isEmpty ? ComparisonResult.SOUND : ComparisonResult.UNKNOWN, 0, Optional.empty()));
     }
     // Ignore replicas with a different group id, which identifies one history of the group. Such a
-    // replica is either still waiting to receive the group's data, or has data from before the
+    // replica may still be waiting to receive the group's data, or may have data from before the
     // group was recovered from a lost quorum.
     pins.values().removeIf(pin -> pin.groupId() != handle.group().value());
     // Compare at the newest pinned batch, because a read handle can move forward through the

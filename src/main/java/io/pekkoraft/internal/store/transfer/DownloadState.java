@@ -22,8 +22,8 @@ import java.util.Set;
  *
  * <p>A download without failures passes through {@link #QUEUED}, {@link #OPENING}, {@link
  * #FETCHING}, {@link #CATCHING_UP} and {@link #STANDING_BY}. It can finish in any state, as soon as
- * the local Raft peer no longer needs it. The downloads of a node run one at a time, and the
- * download that is allowed to run is said to have the <em>turn</em>.
+ * the local Raft peer no longer needs it. The downloads of a node normally run one at a time, and
+ * the download that is allowed to run is said to have the <em>turn</em>.
  */
 enum DownloadState {
   /**
@@ -72,8 +72,8 @@ enum DownloadState {
     /** The local replica has all the data of the checkpoint. */
     FILES_PRESENT,
     /**
-     * The source has sent a page of batches that is less than half full, so it has few or no
-     * batches left.
+     * The source has sent a page of batches that is less than half full, which normally means that
+     * it has few or no batches left.
      */
     CAUGHT_UP,
     /** The missing files do not fit on the disk. */

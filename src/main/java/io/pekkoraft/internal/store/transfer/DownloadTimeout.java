@@ -25,7 +25,7 @@ import java.time.Duration;
  *       this long after the peer's last request, because a leader may still offer a newer snapshot.
  * </ul>
  *
- * In two situations, the download can do nothing but wait, so the timeout is always {@link #MAX}:
+ * In two situations, the timeout is always {@link #MAX}:
  *
  * <ul>
  *   <li>When the peer stops requesting the data before the copy is complete, the download waits

@@ -12,9 +12,8 @@ import io.pekkoraft.internal.store.Offsets;
  * <p>An effect must get a higher offset than its cause, even on another node. Wall clocks alone
  * differ too much to guarantee that. A logical clock alone misses causes that travel outside the
  * store, such as a message between two entities. This clock therefore shows the later of two
- * values: the baseline time of the {@link ClusterClock} (the time that the nodes agree on, without
- * sudden jumps), and the highest offset that the node has seen (Kulkarni et al., "Logical Physical
- * Clocks", 2014).
+ * values: the baseline time of the {@link ClusterClock} (the time that the nodes agree on), and the
+ * highest offset that the node has seen (Kulkarni et al., "Logical Physical Clocks", 2014).
  *
  * <p>Taking the later value is not enough after a cluster has run with clocks that were ahead.
  * Offsets never decrease, so the clock would be a purely logical clock until the real time had

@@ -35,7 +35,7 @@ final class NodeFencing {
   private long fencingBatch;
 
   /**
-   * The list that was last passed to {@link #learn}. The caller passes the same list instance until
+   * The list that was last passed to {@link #learn}. The caller passes a new list instance whenever
    * the evictions change, so comparing references is enough.
    */
   private List<Eviction> knownEvictions = List.of();

@@ -69,8 +69,8 @@ final class Sweeper {
   private Phase phase = Phase.IDLE;
 
   /**
-   * The offset of the last write after which keys of deleted events were still in the store. That
-   * write is normally a deletion, or a sweep that removed only some of the keys.
+   * The offset of the last write that has left keys of deleted events in the store. That write is
+   * normally a deletion, or a sweep that removed only some of the keys.
    */
   private long lastDeletion;
 

@@ -56,8 +56,8 @@ record TimeUuid(long ticks, long node) {
    * This matters if the event store is later copied into JDBC tables, which need small, consecutive
    * offsets. {@code OffsetRenumbering} assumes that an offset below 2^44 came from a database
    * sequence, and leaves it unchanged. It gives all other offsets consecutive numbers after the
-   * highest unchanged one. A placeholder's offset just below 2^44 could therefore make all new
-   * numbers very large.
+   * highest unchanged one. If a projection has stored a placeholder's offset, a value just below
+   * 2^44 would therefore make all new numbers very large.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();

@@ -83,7 +83,8 @@ final class MissingHistory {
    * Validates and records a deletion mark.
    *
    * @param topic the hash of the topic that has lost events
-   * @param offset the highest offset among the deleted events
+   * @param offset the highest offset among the deleted events, or {@link
+   *     DeletionMark#UNKNOWN_OFFSET}
    * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, for
    *     example with {@code ctl delete-entity}, or 0 if the events were deleted in another way.
    *     Unlike other deletions, a removal tells the projections that later start from scratch to

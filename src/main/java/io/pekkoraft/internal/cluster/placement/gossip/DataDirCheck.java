@@ -134,8 +134,8 @@ public final class DataDirCheck {
    * can reach a majority of its table's data directories, not counting those marked as lost. This
    * prevents a single disk from another cluster from stopping a running cluster. The other node's
    * cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}). If the sizes are equal and
-   * the two nodes have joined the same Pekko Cluster, the table of that Pekko Cluster's oldest
-   * member wins. The table id breaks any remaining tie.
+   * the two nodes have joined the same Pekko Cluster, the table of the member {@code oldest} (see
+   * {@link #decide}) wins. The table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

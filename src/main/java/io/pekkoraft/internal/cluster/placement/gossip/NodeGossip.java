@@ -74,7 +74,7 @@ public final class NodeGossip {
    *
    * @param sequence increases with each change of the sender's report, so that the receiver can
    *     ignore an older report that arrives late
-   * @param table the sender's placement table, or empty if the receiver does not need it
+   * @param table the sender's placement table, if the sender passes it on to this receiver
    */
   public record Gossip(NodeReport report, long sequence, Optional<PlacementTable> table)
       implements PlacementSerializable {}

@@ -49,7 +49,7 @@ public final class InitializedMachines {
     }
   }
 
-  /** Unregisters a machine whose group is being deleted. */
+  /** Unregisters a machine whose group is being deleted or has been deleted. */
   public void remove(String name) {
     withGroup.remove(name);
     machines.remove(name);

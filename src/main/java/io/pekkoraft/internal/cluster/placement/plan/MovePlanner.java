@@ -26,10 +26,10 @@ import java.util.function.Predicate;
  * MachinePlanner} create a new planner for each decision, and add the resulting moves to the {@link
  * PlacementTable}.
  *
- * <p>A directory is <em>present</em> while its node is reachable and has recently reported its
- * status. It is <em>lost</em> if its replicas are to be re-created elsewhere, for example because
- * it has been unreachable for too long. It is <em>draining</em> while it is being emptied so that
- * its node can be removed.
+ * <p>A directory is <em>present</em> while its node is reachable, has opened the directory and has
+ * recently reported its status. It is <em>lost</em> if its replicas are to be re-created elsewhere,
+ * for example because it has been unreachable for too long. It is <em>draining</em> while it is
+ * being emptied so that its node can be removed.
  *
  * <p>The planner looks for moves in this order: remove surplus replicas, replace replicas on lost
  * directories, empty draining directories, add missing replicas, spread each group over the
@@ -111,7 +111,7 @@ final class MovePlanner {
   /**
    * Creates a planner for the event groups and the placement group. Machine groups are ignored.
    *
-   * @param present the numbers of the data directories whose nodes are reachable and reporting
+   * @param present the numbers of the data directories that are present (see the class comment)
    * @param movesPerNode the maximum number of concurrent moves from or to one directory that is not
    *     lost
    */
@@ -326,8 +326,8 @@ final class MovePlanner {
 
   /**
    * If the group has too many replicas, plans the removal of the replica that the group needs
-   * least. A replica on a lost or unreachable data directory is always chosen before a replica on a
-   * reachable directory.
+   * least. A replica on a data directory that is lost or not present is always chosen before a
+   * replica on a present directory.
    */
   private Optional<Move> shrink(String group) {
     if (surplus(group) <= 0) {

@@ -369,8 +369,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
     // Require an away time above zero. ClusterObserver keeps that time at zero while some other
-    // node can still reach the directory's node. The directory then only looks away, because the
-    // driver's connection to it has failed, and it has not been replaced.
+    // node can still reach the directory. The directory then only looks away, because the driver's
+    // connection to it has failed, and it has not been replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)

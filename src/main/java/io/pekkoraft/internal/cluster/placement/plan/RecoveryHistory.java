@@ -15,8 +15,8 @@ import java.util.TreeSet;
  * data even if the node's address changes.
  *
  * @param generations the latest {@link RecoveryGeneration} of each group that has been recovered,
- *     by group name. Machine groups, which run the application's own state machines, are
- *     bootstrapped by the same mechanism, so a new machine group also has an entry
+ *     by group name. In a cluster, machine groups, which run the application's own state machines,
+ *     are bootstrapped by the same mechanism, so a new machine group also has an entry
  * @param abandoned the ids of the data directories that a recovery has declared permanently lost,
  *     and that must not be used again
  */

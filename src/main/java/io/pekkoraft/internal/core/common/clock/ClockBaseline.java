@@ -259,8 +259,8 @@ public final class ClockBaseline {
       settling = settling.mergedWith(other.candidate());
     }
     candidate = Optional.of(settling);
-    // Ignore recently created baselines of other nodes. Nodes that have just started with wrong
-    // clocks must not overrule a node that observed the jump.
+    // Nodes that have just started with wrong clocks must not overrule a node that observed the
+    // jump.
     var established =
         oldestFirst.stream()
             .filter(it -> it.matches(clusterOrigin))

@@ -104,10 +104,10 @@ public final class ReadBackComparison {
    * row of a view. {@link #differenceOfState} and {@link #differenceOfRow} describe which
    * differences these two tolerate.
    *
-   * <p>Version 0.3.0 of this library checked fewer properties of collections. If a state or a row
-   * uses the application's own binding to a Jackson serializer instead of {@code CborSerializable},
-   * {@code STATE} and {@code ROW} omit the newer checks, so that an upgrade does not break a
-   * working application.
+   * <p>If a state or a row uses the application's own binding to a Jackson serializer instead of
+   * {@code CborSerializable}, {@code STATE} and {@code ROW} tolerate differences in collections
+   * that version 0.3.0 of this library accepted, so that an upgrade does not break a working
+   * application.
    */
   private enum Purpose {
     REPORT,

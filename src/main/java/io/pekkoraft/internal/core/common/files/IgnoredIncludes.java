@@ -21,10 +21,10 @@ import java.util.stream.Stream;
  * configuration files, so that the node fails at startup with a clear message instead of running
  * with the wrong settings.
  *
- * <p>An include without {@code classpath(...)}, such as {@code include "pekko-raft"}, is ignored in
- * two cases. The first is a configuration file that was specified without a directory, as in {@code
- * -Dconfig.file=app.conf}. The second is a classpath resource in a subdirectory, for which Typesafe
- * Config searches only that subdirectory.
+ * <p>An include without {@code classpath(...)}, such as {@code include "pekko-raft"}, can be
+ * ignored in two cases. The first is a configuration file that was specified without a directory,
+ * as in {@code -Dconfig.file=app.conf}. The second is a classpath resource in a subdirectory, for
+ * which Typesafe Config searches only that subdirectory.
  */
 public final class IgnoredIncludes {
   private static final String INCLUDE = "(?m)^[^#/\\n]*\\binclude\\s+";

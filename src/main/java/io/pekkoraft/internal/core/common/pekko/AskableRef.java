@@ -10,10 +10,7 @@ import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
  * extends.
  */
 public interface AskableRef<M> extends InternalRecipientRef<M> {
-  /**
-   * Returns the actor, or the actor system, whose lifetime this recipient shares. The recipient
-   * counts as terminated when that actor has stopped.
-   */
+  /** Returns the actor, or the actor system, to which this recipient belongs. */
   ActorRef<?> actor();
 
   @Override

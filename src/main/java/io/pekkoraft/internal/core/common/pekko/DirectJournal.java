@@ -22,8 +22,8 @@ import scala.runtime.BoxedUnit;
 import scala.util.control.NonFatal;
 
 /**
- * The base class of the library's two journal plugins, {@code ReplicatedJournal} and {@code
- * EmbeddedJournal}. It replies to a write directly from the thread that completes the write.
+ * The base class of the journal plugins {@code ReplicatedJournal} and {@code EmbeddedJournal}. It
+ * replies to a write directly from the thread that completes the write.
  *
  * <p>Pekko's {@code AsyncWriteJournal} would pass the result through a circuit breaker and a chain
  * of futures on the plugin's dispatcher. It would also delay the reply until the earlier writes of

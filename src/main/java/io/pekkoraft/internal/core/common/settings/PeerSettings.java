@@ -238,10 +238,7 @@ public record PeerSettings(
    * @param setting the id of a Pekko Persistence journal plugin, or {@code auto}
    */
   public record Wal(String setting) {
-    /**
-     * The plugin id of the library's embedded journal, which is used if the setting is {@code
-     * auto}.
-     */
+    /** The plugin id of the library's embedded journal. */
     public static final String EMBEDDED = "pekko-raft.local-journal";
 
     public boolean isAuto() {
@@ -262,7 +259,7 @@ public record PeerSettings(
    *     timeout} of each request
    * @param resendAfter how long a {@code RaftClient} waits for a reply before it resends a request,
    *     and how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while it
-   *     searches for the leader. It is 1 second, and only tests can change it
+   *     searches for the leader. It is 1 second by default
    */
   public record Client(Duration timeout, Duration startTimeout, Duration resendAfter) {
 

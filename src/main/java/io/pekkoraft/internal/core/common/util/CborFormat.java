@@ -74,9 +74,8 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
       }
       return value;
     } catch (IOException e) {
-      // Do not keep the IOException as the cause. IoErrors could then take the failure for a
-      // problem of this peer's disk or network, which a retry may overcome. Decoding the same
-      // bytes, however, fails in every retry and on every peer.
+      // Do not keep the IOException as the cause, because the failure results from the content of
+      // the bytes and is not an I/O error.
       var reason =
           e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.toString();
       throw malformed(

@@ -17,8 +17,7 @@ import java.util.Locale;
  *   <li>A replica of an event group (a Raft group that stores a share of the persistent entities)
  *       stops its peer and reopens its RocksDB database.
  *   <li>The writer of an event group (the actor that validates and proposes the group's write
- *       requests) discards its in-memory state, including its queue of requests, and registers with
- *       the group as its writer again.
+ *       requests) discards its queue of requests, and registers with the group as its writer again.
  * </ul>
  *
  * A checked condition must therefore hold for <em>every</em> input. A malformed message, a corrupt

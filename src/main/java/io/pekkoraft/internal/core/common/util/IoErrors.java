@@ -11,9 +11,9 @@ import java.util.stream.Stream;
  *
  * <p>Many parsers throw an {@code IOException} for malformed input. The known types of such
  * exceptions, which {@link #INPUT_ERRORS} lists, do not count as I/O errors. The reason is that a
- * peer that fails to apply a command because of an I/O error applies no later command until a retry
- * succeeds. Malformed input fails on every peer and in every retry, so if it counted as an I/O
- * error, one such command would stop the whole Raft group.
+ * peer that fails to apply a command because of an I/O error retries the command, and applies no
+ * later command in the meantime. Malformed input fails on every peer and in every retry, so if it
+ * counted as an I/O error, one such command would stop the whole Raft group.
  *
  * <p>Exception classes are matched by their simple names, because their libraries may be absent or
  * shaded.

@@ -104,7 +104,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
         .build();
   }
 
-  // Requests from the application.
+  // Requests from the client's callers.
 
   private Behavior<Object> onPropose(Propose<?> request) {
     if (admit(request.replyTo())) {

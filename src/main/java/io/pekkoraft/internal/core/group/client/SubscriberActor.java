@@ -40,9 +40,9 @@ import org.apache.pekko.pattern.StatusReply;
  * another peer.
  *
  * <p>The actor first opens the subscription by sending the query {@link OpenSubscription}, which
- * returns the group's id and the current index. After that, each {@link Message#FETCH} makes the
- * actor poll until it receives a page that contains notifications. The actor waits for one reply at
- * a time.
+ * returns the group's id and a log index. After that, each {@link Message#FETCH} makes the actor
+ * poll until it receives a page that contains notifications. The actor waits for one reply at a
+ * time.
  */
 public final class SubscriberActor extends AbstractBehavior<Object> {
   /**

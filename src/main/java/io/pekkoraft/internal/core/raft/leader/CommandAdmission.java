@@ -95,8 +95,8 @@ public final class CommandAdmission {
   }
 
   /**
-   * Returns the error with which new requests are rejected while this leader cannot apply a
-   * committed entry.
+   * Returns the error with which requests are rejected while this leader cannot apply a committed
+   * entry.
    */
   public Overloaded cannotApplyError() {
     var failedEntry = applyRetry.failedEntry().orElseThrow();
@@ -158,9 +158,9 @@ public final class CommandAdmission {
    * pending timer holds a command that the state machine has scheduled for later, and every peer
    * keeps these timers in memory.
    *
-   * <p>Only the leader checks this limit, before it appends the command. If each peer checked it
-   * when applying the command, the peers could reach different outcomes, because their serializers
-   * might produce different sizes.
+   * <p>The leader checks this limit before it appends the command. If each peer checked it when
+   * applying the command, the peers could reach different outcomes, because their serializers might
+   * produce different sizes.
    */
   private void requireCapacityForTimers() {
     var timers = applier.runtime().timers();

@@ -49,8 +49,8 @@ public final class FollowerTracker {
 
   /**
    * For each follower whose progress was reset by {@link Replicator#restartReplication}, the
-   * heartbeat round that was started by that reset. The follower's replies to earlier rounds are
-   * ignored.
+   * heartbeat round that was started by that reset. The follower's replies to earlier rounds do not
+   * count.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
@@ -75,8 +75,8 @@ public final class FollowerTracker {
   }
 
   /**
-   * Adds a follower and starts a new heartbeat round. The follower's replies to earlier rounds are
-   * ignored.
+   * Adds a follower and starts a new heartbeat round. The follower's replies to earlier rounds do
+   * not count.
    */
   void addInNewRound(PeerId follower, LogIndex next) {
     add(follower, next);

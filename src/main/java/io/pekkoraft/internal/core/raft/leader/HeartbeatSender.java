@@ -122,8 +122,8 @@ public final class HeartbeatSender {
   /**
    * Starts a heartbeat round that asks only the fastest followers for a reply, as many as form a
    * quorum with the leader. All followers are asked if the fastest are not known yet. If a follower
-   * that was asked does not answer, the next regular heartbeat, which goes to all followers,
-   * provides the quorum of replies instead.
+   * that was asked does not answer, the next regular heartbeat, which goes to all followers, can
+   * provide the quorum of replies instead.
    */
   void sendRoundToFastestQuorum() {
     var fastest = rounds.fastestQuorum(state.configuration());
@@ -136,7 +136,7 @@ public final class HeartbeatSender {
    * deferred only while the leader is busy. A round to a deferred follower would carry the entries
    * that the follower is missing, so each round that confirms a read would cause a disk write on
    * that follower. If a follower that was asked does not answer, the next regular heartbeat, which
-   * goes to all followers, provides the quorum of replies instead.
+   * goes to all followers, can provide the quorum of replies instead.
    */
   void sendRoundWithoutDeferredFollowers() {
     var asked = new TreeSet<>(followers.all().keySet());

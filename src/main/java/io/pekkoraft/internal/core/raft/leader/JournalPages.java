@@ -125,10 +125,10 @@ final class JournalPages {
   }
 
   /**
-   * Returns the maximum size of a page in bytes. The size is half of the limit on unacknowledged
-   * bytes for one follower, so that two pages reach that limit. The peers on this node also share a
-   * memory budget for their logs. A page is at most a quarter of one peer's share, so that pages
-   * use only a part of the budget even if all groups read a page at once.
+   * Returns the maximum size of a page in bytes. The size is at most half of the limit on
+   * unacknowledged bytes for one follower, so that two pages fit into that limit. The peers on this
+   * node also share a memory budget for their logs. A page is at most a quarter of one peer's
+   * share, so that pages use only a part of the budget even if all groups read a page at once.
    */
   private long pageBytes() {
     return Math.min(

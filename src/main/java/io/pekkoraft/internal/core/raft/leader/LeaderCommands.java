@@ -120,9 +120,9 @@ public final class LeaderCommands {
   }
 
   /**
-   * Handles an operator's request to skip a command that cannot be applied, by appending an entry
-   * that makes all peers skip the command. The operator receives a reply when that entry is
-   * applied, or an error at once if the command must not be skipped.
+   * Handles a request to skip a command that cannot be applied, by appending an entry that makes
+   * all peers skip the command. The client receives a reply when that entry is applied, or an error
+   * at once if the command must not be skipped.
    */
   public void skip(SkipEntry request) {
     var index = request.index();

@@ -281,8 +281,9 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Fails the waiting clients because the transfer has timed out. If {@code TimeoutNow} was sent,
-     * the error is {@code OutcomeUnknown}, because the target may still take over.
+     * Passes an error to the waiting callbacks because the transfer has timed out. If {@code
+     * TimeoutNow} was sent, the error is {@code OutcomeUnknown}, because the target may still take
+     * over.
      *
      * @param limit the election timeout within which the target did not take over
      */

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * Decides how long a leader keeps replicating the log to a peer that was removed from the group. A
- * peer that does not learn of its removal would become a candidate when the leader's heartbeats
+ * peer that does not learn of its removal might become a candidate when the leader's heartbeats
  * stop. {@link LeaderMembership} therefore keeps replicating until the peer has acknowledged the
  * committed removal. The leader gives up after a fixed number of heartbeats, because the peer may
  * never answer.

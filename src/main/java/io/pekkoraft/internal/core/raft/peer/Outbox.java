@@ -22,8 +22,7 @@ public final class Outbox {
   private final Deque<Held> held = new ArrayDeque<>();
 
   /**
-   * A message that is held until the journal event with the sequence number {@code eventNumber} is
-   * durable.
+   * A message that is held until the journal event with the number {@code eventNumber} is durable.
    */
   private record Held(long eventNumber, PeerId to, PeerMessage message) {
     /**

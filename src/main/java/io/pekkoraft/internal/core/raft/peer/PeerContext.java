@@ -132,8 +132,8 @@ public final class PeerContext {
 
   /**
    * Returns information about the other peers if a test controls the clock with Pekko's {@code
-   * ManualTime}, or empty if the peer runs in real time. The peer needs this information so that it
-   * does not mistake a jump of the test's clock for the failure of another peer.
+   * ManualTime}, or empty otherwise. The peer needs this information so that it does not mistake a
+   * jump of the test's clock for the failure of another peer.
    */
   public Optional<ManualTimePeers> manualTime() {
     return setup.environment().manualTime();

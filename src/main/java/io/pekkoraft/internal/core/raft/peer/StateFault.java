@@ -64,8 +64,8 @@ public final class StateFault {
   }
 
   /**
-   * Returns the error with which to reject a command when the log is full as a result of this
-   * fault, or empty if no fault is known.
+   * Returns the error with which to reject a command when the log has no space for it, or empty if
+   * no fault is known.
    */
   public Optional<CommandRefused> refusal(String group) {
     return reason()

@@ -68,7 +68,7 @@ public final class MemoryBudget implements Extension {
     RECOVERIES(16),
 
     /**
-     * The share for the events that Pekko Persistence queries have read ahead of their consumers.
+     * The share for the results that queries of the event store have read ahead of their consumers.
      */
     QUERIES(8),
     /**
@@ -159,7 +159,7 @@ public final class MemoryBudget implements Extension {
     return max / Math.max(1, peers);
   }
 
-  /** Returns the number of bytes that all peers together have reported as used. */
+  /** Returns the used part of the budget, in bytes. */
   public long used() {
     return used;
   }

@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Collects the {@link PeerEvent}s of a peer, such as a vote or an append to its log, and sends them
  * to its persistence actor ({@link PeerPersistence}). Only one write is in progress at a time, and
- * the events that arrive meanwhile are combined into the next write.
+ * the events that arrive meanwhile wait for a later write.
  *
  * <p>An event is <em>staged</em> while it waits for its write, and <em>durable</em> once the
  * persistence actor has confirmed that write. Events are numbered from 1 each time the peer starts.

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * such entries, and decides when those events may be deleted.
  *
  * <p>The class holds no entries. It keeps one record for each term, and one for each
- * <em>block</em>, a run of consecutive events of about 64 KiB that is read and released as a unit.
+ * <em>block</em>, a run of consecutive events of about 64 KiB that is read as a unit.
  *
  * <p>Three log indexes divide the log into parts. The entries after the <em>floor</em> can be read
  * from the journal, the <em>base</em> is the last index that a compaction removed from memory, and

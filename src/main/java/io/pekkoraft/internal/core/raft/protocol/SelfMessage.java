@@ -141,8 +141,8 @@ public sealed interface SelfMessage extends RaftMessage
    * {@code PeerPersistence}) sends this message once, before any {@link Stored}.
    *
    * <p>Applications use terms and log indexes as fencing tokens. A group that replaces an earlier
-   * group, for example after the loss of a quorum, must therefore start above all terms and indexes
-   * of that group. {@code newStart} requests this jump.
+   * group, for example after the loss of a quorum, may therefore have to start above all terms and
+   * indexes of that group. {@code newStart} requests this jump.
    *
    * @param leaseNanos the longest time, in nanoseconds, for which this peer may still be bound by a
    *     promise to a leader not to help elect another leader (thesis §6.4.1)
@@ -168,7 +168,7 @@ public sealed interface SelfMessage extends RaftMessage
       long journalLoss,
       Optional<LogIndex> newStart)
       implements SelfMessage {
-    /** Creates the state for a normal restart, in which {@code newStart} is empty. */
+    /** Creates a state in which {@code newStart} is empty. */
     public Recovered(
         Term term,
         Optional<PeerId> votedFor,
@@ -193,9 +193,8 @@ public sealed interface SelfMessage extends RaftMessage
     }
 
     /**
-     * Returns the greater of the peer's term and its last log index. A group that replaces this
-     * group uses one number as both its first term and its first index, and that number must exceed
-     * the result. If {@code newStart} is present, it is used in place of the last log index.
+     * Returns the greater of the peer's term and its last log index. If {@code newStart} is
+     * present, it is used in place of the last log index.
      */
     public long highestNumber() {
       var lastIndex = base.index().plus(entries.size());
@@ -226,7 +225,7 @@ public sealed interface SelfMessage extends RaftMessage
 
   /**
    * The peer's persistence actor has written all of the peer's journal events up to and including
-   * number {@code eventNumber}. {@code PeerEventWriter} assigns these numbers.
+   * number {@code eventNumber}.
    */
   record Stored(long eventNumber) implements SelfMessage {}
 

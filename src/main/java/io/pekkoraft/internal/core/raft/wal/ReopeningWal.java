@@ -124,10 +124,10 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /**
-   * Returns the error because of which the WAL is not open, or empty if the WAL is open. This call
-   * also starts an attempt to reopen the WAL if the backoff has elapsed. The node's health check
-   * calls this method, and a node that reports itself as unhealthy may receive no requests, in
-   * which case no operation would start that attempt.
+   * Returns the error because of which the WAL is not open, or empty if the WAL is open. Like an
+   * operation, this call also starts an attempt to reopen the WAL if one is due. The node's health
+   * check calls this method, and a node that reports itself as not ready may receive no requests,
+   * in which case no operation would start that attempt.
    */
   Optional<WalException> problem() {
     if (ifOpen().isPresent()) {

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * The write-ahead log (WAL) behind the embedded journal, {@link EmbeddedJournal}. All persistent
  * actors of an actor system that use this journal share one WAL, which stores their events in a
  * local directory. {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to
- * files called segments, and {@link EventIndex} locates the events for a replay. After an I/O
- * failure, an instance rejects all writes, and {@link ReopeningWal} replaces it.
+ * files called segments, and {@link EventIndex} locates the events for a replay. After it has
+ * failed to write a batch, an instance rejects all writes, and {@link ReopeningWal} replaces it.
  *
  * <p>The sequence numbers of a persistence id have no gaps and no duplicates. A write that would
  * cause a gap or a duplicate is rejected, and a replay that finds a gap fails.

@@ -142,7 +142,7 @@ public abstract sealed class WalException extends RuntimeException {
     }
   }
 
-  /** Stored data is corrupt or missing. */
+  /** Stored data is corrupt or missing, or cannot be decoded. */
   public static final class Damaged extends WalException {
     private static final long serialVersionUID = 1L;
 

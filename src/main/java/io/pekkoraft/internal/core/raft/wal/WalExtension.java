@@ -212,7 +212,8 @@ public final class WalExtension implements Extension {
 
   /**
    * Returns true if the journal has lost acknowledged writes (see {@link #lastLoss}) and {@link
-   * #acceptLoss} has not been called since. Blocks while the WAL is being reopened after a failure.
+   * #acceptLoss} has not been called since. May block while the WAL is being reopened after a
+   * failure.
    */
   public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
     return lastLoss(system) != 0

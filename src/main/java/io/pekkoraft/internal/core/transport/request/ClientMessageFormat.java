@@ -112,7 +112,7 @@ public final class ClientMessageFormat {
     this.serialization = serialization;
   }
 
-  /** The wire form of a result that the application's state machine has returned. */
+  /** The wire form of a state machine's result. */
   record Result(
       @JsonSerialize(using = ClientMessageCbor.ApplicationObjectSerializer.class)
           @JsonDeserialize(using = ClientMessageCbor.ResultDeserializer.class)
@@ -163,8 +163,8 @@ public final class ClientMessageFormat {
   // Replies.
 
   /**
-   * Returns the class of the application's command or query in a request, or null if the request
-   * contains neither.
+   * Returns the class of the command or query in a request, or null if the request contains
+   * neither.
    */
   static @Nullable Class<?> applicationTypeOf(ClientMessage request) {
     if (request instanceof Propose<?> propose) {

@@ -15,8 +15,8 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The form in which a {@link RaftException} is sent to another node as the reply to a request. The
- * cause of the exception is not sent.
+ * The form in which a {@link RaftException} is sent to another node. The cause of the exception is
+ * not sent.
  *
  * @param leader the leader that a {@link NotLeader} names; otherwise empty
  * @param reason the name of the exception's {@code Reason} constant, or empty if the exception type

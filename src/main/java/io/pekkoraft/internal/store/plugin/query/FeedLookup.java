@@ -28,8 +28,9 @@ import org.apache.pekko.stream.javadsl.Sink;
  */
 public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
   /**
-   * Returns the first entry that a projection would read from these feeds if it started from the
-   * given offset or time, or empty if there is no such entry.
+   * Returns the first entry of a query that reads these feeds from the given offset or time, or
+   * empty if there is no such entry. This query includes the deleted events that are retained for
+   * projections.
    */
   public CompletionStage<Optional<Entry>> first(Offset start) {
     var entries = FeedSources.of(PluginStore.get(system)).entries().asForProjection();

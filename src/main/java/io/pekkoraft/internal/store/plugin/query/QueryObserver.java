@@ -92,9 +92,9 @@ public interface QueryObserver extends Attributes.Attribute {
   FeedQuery follows(FeedQuery live);
 
   /**
-   * Called with each chunk of entries that a live query has read, before any entries are filtered
-   * out. An empty chunk signals that the query has completed, which happens if {@link #follows} has
-   * replaced it with a finite query.
+   * Called with each chunk of entries that a live query ordered by offset has read, before any
+   * entries are filtered out. An empty chunk signals that the query has completed, which happens if
+   * {@link #follows} has replaced it with a finite query.
    */
   void hasRead(List<Entry> chunk);
 

@@ -77,7 +77,7 @@ record TimeStart(
   }
 
   /**
-   * Returns the last offset of the imported data. The offsets up to this one were assigned by the
+   * Returns the offset up to which all entries are imported. Their offsets were assigned by the
    * other journal or event store from which the data came.
    */
   long importedTo() {
@@ -90,8 +90,8 @@ record TimeStart(
    * that write, which is {@link #importedTo}.
    *
    * <p>Despite its name, {@link Offsets#isImported} serves here to test whether that offset lacks a
-   * time. The offset lacks a time if it comes from a journal that is not an event store, or if it
-   * is 0 because nothing was imported. This method returns false in both cases.
+   * time. The offset lacks a time if the data comes from a journal that is not an event store, or
+   * if nothing was imported. This method returns false in both cases.
    */
   boolean mayPrecedeExport() {
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;

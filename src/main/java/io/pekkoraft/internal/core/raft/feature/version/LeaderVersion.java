@@ -76,8 +76,8 @@ public final class LeaderVersion implements PeerFeature {
    * Returns whether the log still holds every entry since the group started, and all of these
    * entries are no-ops.
    *
-   * @param start the index that precedes the group's first entry. It is above 0 if the group was
-   *     restored from a backup, for example, or must not repeat the indexes of an earlier group
+   * @param start the index that precedes the group's first entry. It can be above 0 if the group
+   *     was restored from a backup, for example, or must not repeat the indexes of an earlier group
    *     with the same name
    */
   private static boolean hasOnlyNoOps(RaftLog log, LogIndex start) {

@@ -87,8 +87,8 @@ public final class NewStart {
    *
    * <p>Every founding member (a peer with which the group is first started) must know that index.
    * Members that did not know it would start with an empty log, and could elect a leader in term 1,
-   * which is below the terms of the earlier group. A founding member that starts late may learn of
-   * the group through a message from any other member. The index is therefore encoded in the id,
+   * which is not above the terms of the earlier group. A founding member that starts late may learn
+   * of the group through a message from any other member. The index is therefore encoded in the id,
    * which every such message carries and every member stores.
    *
    * <p>Ids from this method are even, whereas the randomly chosen ids of other plain groups are

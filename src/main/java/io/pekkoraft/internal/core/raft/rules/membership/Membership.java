@@ -26,7 +26,7 @@ public final class Membership {
   /**
    * Creates a membership whose only configuration is {@code start}.
    *
-   * @param start the configuration in the snapshot that precedes the log, or the group's initial
+   * @param start the configuration in the snapshot that precedes the log, or the peer's initial
    *     configuration if there is no snapshot
    */
   public Membership(VersionedConfiguration start) {

@@ -10,11 +10,11 @@ import java.util.Optional;
  * {@link #next}, reads that range asynchronously, and then sends the chunk if {@link #isCurrent}
  * still returns true for the range.
  *
- * <p>Chunks and replies may be lost. A transfer therefore starts with a <em>probe</em>, an empty
- * chunk to which the follower replies with the number of bytes that it already has. The leader then
- * streams chunks from that offset, and sends another probe if the follower does not reply in time.
- * The <em>window</em> limits the number of bytes that have been sent but that the follower has not
- * yet written.
+ * <p>Chunks and replies may be lost. A transfer starts with a <em>probe</em>, an empty chunk to
+ * which the follower replies with the number of bytes that it already has. The leader then streams
+ * chunks from that offset, and sends another probe if the follower does not reply in time. The
+ * <em>window</em> limits the number of bytes that have been sent but that the follower has not yet
+ * written.
  */
 public final class SnapshotSender {
   private final SnapshotTransfer transfer;
