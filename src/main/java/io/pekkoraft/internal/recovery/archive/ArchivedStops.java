@@ -135,8 +135,9 @@ public record ArchivedStops(Archive archive) {
       return false;
     }
     var id = newPromotionId(standby);
-    createPromotion(id);
-    var claim = claimOf(standby).filter(Claim::isOwn);
+    var recorded = createPromotion(id);
+    var claim =
+        claimOf(standby).filter(it -> it.isOwn() && recorded.equals(Optional.of(it.promotion())));
     var hasWon = isStillTheEnd(end);
     // Revoke the failed promotion, unless a second command for the same standby relies on it. Such
     // a command first creates the ".shared" object and then checks the final segment. This code
@@ -237,19 +238,24 @@ public record ArchivedStops(Archive archive) {
     return standby + "." + UUID.randomUUID();
   }
 
-  private void createPromotion(String id) {
+  /**
+   * Records a promotion unless the archive already has one, and returns the ID of the promotion
+   * that the archive then contains. If that is another command's promotion, it is marked as shared.
+   */
+  private Optional<String> createPromotion(String id) {
     if (promotion().isEmpty()) {
       if (archive.has(CANDIDATE)) {
         archive.store().delete(CANDIDATE);
       }
       archive.store().create(CANDIDATE, id.getBytes(UTF_8));
     }
-    var existing = promotion();
-    if (existing.isEmpty()) {
-      archive.store().create(PROMOTED, id.getBytes(UTF_8));
-    } else {
-      mark(nameOf(existing.get(), SHARED));
+    var recorded = promotion();
+    if (recorded.isEmpty()) {
+      var isCreated = archive.store().create(PROMOTED, id.getBytes(UTF_8));
+      recorded = isCreated ? Optional.of(id) : promotion();
     }
+    recorded.filter(it -> !it.equals(id)).ifPresent(it -> mark(nameOf(it, SHARED)));
+    return recorded;
   }
 
   private boolean isCandidate(String id) {

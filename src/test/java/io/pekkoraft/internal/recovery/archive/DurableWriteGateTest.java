@@ -12,9 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -321,5 +325,56 @@ class DurableWriteGateTest {
             .isEqualTo(!isPromoted.get());
       }
     }
+  }
+
+  @Test
+  @DisplayName("a node stays closed if one of two overlapping promote commands has succeeded")
+  void twoCommandsAndOpen() {
+    for (var seed = 0; seed < 1000; seed++) {
+      var world = new DurableWriteGateTest();
+      var end = world.close();
+      var successes = new AtomicInteger();
+      Runnable promote = () -> successes.addAndGet(world.stops.promote(end, "standby") ? 1 : 0);
+
+      world.runTwiceInTurns(
+          new SplittableRandom(seed), promote, () -> world.stops.resume(end.stop()));
+
+      if (successes.get() > 0) {
+        assertThat(world.node.isOpenAfterCheck()).as("opens, with seed %d", seed).isFalse();
+      }
+    }
+  }
+
+  /**
+   * Runs {@code task} on two threads, of which only one proceeds at a time. The threads switch at
+   * random requests to the archive. The thread that finishes first also runs {@code afterFirst}.
+   */
+  private void runTwiceInTurns(SplittableRandom random, Runnable task, Runnable afterFirst) {
+    var turns = List.of(new Semaphore(1), new Semaphore(0));
+    var current = new AtomicInteger();
+    var hasOneFinished = new AtomicBoolean();
+    store.hook =
+        () -> {
+          if (!hasOneFinished.get() && random.nextInt(12) == 0) {
+            var own = current.getAndUpdate(it -> 1 - it);
+            turns.get(1 - own).release();
+            turns.get(own).acquireUninterruptibly();
+          }
+        };
+    IntConsumer runAs =
+        own -> {
+          turns.get(own).acquireUninterruptibly();
+          try {
+            task.run();
+          } finally {
+            if (!hasOneFinished.getAndSet(true)) {
+              afterFirst.run();
+            }
+            turns.get(1 - own).release();
+          }
+        };
+    var second = CompletableFuture.runAsync(() -> runAs.accept(1), it -> new Thread(it).start());
+    runAs.accept(0);
+    second.join();
   }
 }
