@@ -393,6 +393,11 @@ public final class LeaderRouter {
     }
 
     @Override
+    public Optional<String> closedReason() {
+      return peers.closedReason();
+    }
+
+    @Override
     public boolean isLocal(PeerId peer) {
       return peers.isLocal(peer);
     }
