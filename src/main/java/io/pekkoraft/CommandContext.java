@@ -77,19 +77,20 @@ public final class CommandContext {
    * below {@code restoredAt()}. The handler should not assume that this right is still valid,
    * because it may have expired or been released in the meantime.
    *
-   * <p>A standby cluster is a copy that is kept up to date from the continuous backup. A takeover
-   * by a standby normally loses no command, and does not change this index. A takeover that an
-   * operator forces may lose commands, and counts as a restore.
+   * <p>A standby cluster is a copy that is kept up to date from the continuous backup. If {@code
+   * ClusterRaft} runs the group, a planned takeover by a standby loses no command, and normally
+   * does not change this index. A takeover that an operator forces may lose commands, and counts as
+   * a restore.
    *
-   * <p>A newly created group may also report that it has started over. If it could be replacing an
-   * earlier group of the same name, its log starts at a high index instead of 1, so that it does
-   * not repeat the earlier group's indexes. This method then returns that high index. A new group
-   * starts at a high index in these cases:
+   * <p>A newly created group may also report that it has started over. Its log may start at a high
+   * index instead of 1, so that it does not repeat the indexes of an earlier group of the same
+   * name. This method then returns that high index. A new group starts at a high index in these
+   * cases:
    *
    * <ul>
    *   <li>{@code ClusterRaft} runs the group.
-   *   <li>The application spawns the group itself, and an earlier group of the same name was
-   *       deleted.
+   *   <li>The application spawns the group itself, and an earlier group of the same name is known
+   *       to have been deleted.
    *   <li>The application spawns the group itself, and the state machine declares that other
    *       systems use its indexes or terms as {@linkplain StateMachine#issuesFencingTokens()
    *       fencing tokens}.

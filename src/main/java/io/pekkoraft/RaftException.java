@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}:
- *       the request had no effect. The one exception is a {@code ChangeRefused} with the reason
+ *       the request had no effect. This does not apply to a {@code ChangeRefused} with the reason
  *       {@code FAILED}, whose change may have been carried out in part.
  *   <li>{@link OutcomeUnknown}: the request may or may not have taken effect.
  *   <li>{@link CommandFailed}: the request failed without changing the state, usually because the
@@ -69,7 +69,7 @@ public abstract sealed class RaftException extends RuntimeException {
     }
 
     /**
-     * Returns the peer to which the request should be sent next, or empty if no leader is known.
+     * Returns the peer to which the request should be sent next, or empty if that peer is unknown.
      */
     public Optional<PeerId> leader() {
       return leader == null ? Optional.empty() : leader;
@@ -132,7 +132,7 @@ public abstract sealed class RaftException extends RuntimeException {
 
     /**
      * Returns the reason why the operation was rejected. {@code IN_PROGRESS} and {@code NOT_READY}
-     * are temporary conditions, so a later retry may succeed.
+     * are normally temporary conditions, so a later retry may succeed.
      */
     public Reason reason() {
       return reason;
@@ -188,7 +188,7 @@ public abstract sealed class RaftException extends RuntimeException {
       DISK_FULL,
       /**
        * The cluster has evicted this node, that is, it has decided that the node must leave the
-       * Pekko Cluster. The event store rejects the node's requests until its process restarts.
+       * Pekko Cluster. The event store rejects the node's writes until its process restarts.
        */
       EVICTED,
       /** The read requires an index that the group has not reached. */
@@ -286,9 +286,9 @@ public abstract sealed class RaftException extends RuntimeException {
      */
     public enum Reason {
       /**
-       * The peers do not have the values that the subscriber needs next. The subscriber was too
-       * slow or subscribed too late, the peers have restarted, or the values were too large or
-       * could not be serialized.
+       * The peers do not have the values that the subscriber needs next. For example, the
+       * subscriber was too slow or subscribed too late, the peers have restarted, or the values
+       * were too large or could not be serialized.
        */
       VALUES_DISCARDED,
       /**

@@ -71,10 +71,10 @@ public abstract class StateMachine<State> {
    * Returns the version of this state machine's rules, starting at 1. The result must be a
    * constant. Raise the version when a release of the application changes what a command does.
    *
-   * <p>The group switches to the new version when all its peers support that version, and {@link
-   * CommandContext#version()} tells the handler which version applies to a command. The handler
-   * must follow the old rules until the switch, so that peers with the old and the new release
-   * compute the same state.
+   * <p>The group normally switches to the new version when all its peers support that version, and
+   * {@link CommandContext#version()} tells the handler which version applies to a command. The
+   * handler must follow the old rules until the switch, so that peers with the old and the new
+   * release compute the same state.
    */
   public int version() {
     return 1;

@@ -131,16 +131,16 @@ public record Problem(
     APPLY_FAILING(Severity.ERROR),
     /**
      * The peer's state cannot be serialized, or is not read back as the same state. The peer cannot
-     * take snapshots, so its log keeps growing. Commands are rejected once the log has reached its
-     * size limit ({@code pekko-raft.snapshots.max-log-size}). The text of the problem normally
-     * names the affected class and property.
+     * take snapshots, so its log keeps growing. If the peer is the leader, it rejects commands once
+     * its log is full (see {@code pekko-raft.snapshots.max-log-size}). The text of the problem
+     * normally names the affected class and property.
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
     /**
-     * The peer is behind its leader, and its disk is full. The leader normally sends no log entries
-     * to such a peer.
+     * The peer has not caught up with its group, and its disk is full. The leader normally sends no
+     * log entries to such a peer.
      */
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
     /**
@@ -300,8 +300,8 @@ public record Problem(
     MORE_GROUPS_NEEDED(Severity.WARNING),
 
     /**
-     * A group that {@code ClusterRaft} runs is waiting. Either the group does not have all its
-     * replicas yet and therefore serves no requests, or the application has not called {@code
+     * A group that {@code ClusterRaft} runs is waiting. Either the group serves no requests yet,
+     * normally because it does not have all its replicas, or the application has not called {@code
      * ClusterRaft.init} for the group's state machine on some nodes.
      */
     MACHINE_WAITING(Severity.WARNING),

@@ -26,9 +26,9 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param view the size of the projection's view, or empty if the projection has no view or its
  *     group does not respond
  * @param instances one entry for each key of the projection's {@code ProjectionId}s, sorted by key.
- *     The list omits instances that have been retired, or whose slices other instances have taken
- *     over. Slices that no instance reads are listed at the end, with keys such as {@code
- *     uncovered:Order:512-1023} and normally with the state {@code STOPPED}
+ *     The list normally omits instances that have been retired, or whose slices other instances
+ *     have taken over. Slices that no instance reads are listed at the end, with keys such as
+ *     {@code uncovered:Order:512-1023} and normally with the state {@code STOPPED}
  * @param skipped the number of events that the projection has skipped since it was created or
  *     rebuilt. Setting an offset manually counts as one skip
  * @param partitionOffsets the entries of Pekko's {@code MergeableOffset}, which holds one offset
@@ -39,7 +39,7 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param gap whether the projection has missed events. For a view, this refers to the rows that are
  *     served to readers
  * @param heldBack the deleted events that are retained because this projection has not processed
- *     them, or empty if there are no such events
+ *     them, or empty if no such events are known
  */
 @ApiMayChange
 public record ProjectionStatus(
@@ -54,8 +54,8 @@ public record ProjectionStatus(
     Optional<HeldBack> heldBack) {
 
   /**
-   * Returns true if the projection is known to have missed events. An event on its list of skipped
-   * events does not count as missed.
+   * Returns true if the projection is known to have a {@linkplain Gap gap}, which normally means
+   * that it has missed events. An event on its list of skipped events does not count as missed.
    */
   public boolean isIncomplete() {
     return gap == Gap.ACCEPTED || gap == Gap.MISSED;
@@ -143,12 +143,13 @@ public record ProjectionStatus(
    *
    * @param nodes the names of the nodes that have started the instance. There is more than one node
    *     only while the instance moves between nodes, or if it was started twice by mistake
-   * @param offset the stored offset as text, or empty if the instance has not stored an offset yet
+   * @param offset the instance's stored offset as text, or empty if the instance has not stored an
+   *     offset of its own
    * @param lagMillis the age, in milliseconds, of the oldest event in the instance's source that
    *     comes after the stored offset. The lag is 0 only if there is no such event, and empty if it
    *     is unknown, for example before the instance first starts. For a source outside this event
    *     store, the lag is the age of the oldest envelope that the instance has received and not
-   *     committed. That age is reported as at least 1, so that 0 always means that nothing is
+   *     completed. That age is reported as at least 1, so that 0 always means that nothing is
    *     waiting
    * @param failuresInARow the number of failures since the instance last made progress
    * @param lastFailure the most recent failure of the instance. The failure is forgotten when the

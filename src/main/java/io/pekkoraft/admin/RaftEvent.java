@@ -517,8 +517,8 @@ public sealed interface RaftEvent {
   /**
    * The leader has rejected proposals (commands that it was asked to append to the log). For each
    * reason, the first rejection is published immediately. Further rejections within a second are
-   * only counted. After that second, the leader publishes their number at its next rejection or its
-   * next heartbeat. It also publishes the number when it steps down.
+   * only counted. After that second, the leader normally publishes their number at its next
+   * rejection or its next heartbeat. It also publishes the number when it steps down.
    *
    * @param count the number of rejected proposals since the last such event
    */

@@ -62,9 +62,9 @@ public interface RaftStatus {
   VersionedConfiguration configuration();
 
   /**
-   * True if the group has recorded a different {@link Incarnation} for this peer, because the peer
-   * has lost its disk or was started with another data directory. Such a peer neither votes nor
-   * becomes leader.
+   * True if this peer has learned that the group has recorded a different {@link Incarnation} for
+   * it, because the peer has lost its disk or was started with another data directory. Such a peer
+   * neither votes nor becomes leader.
    */
   boolean incarnationMismatch();
 
@@ -104,9 +104,9 @@ public interface RaftStatus {
   boolean diskStalled();
 
   /**
-   * A description of the data that the peer has lost, and of what is needed to repair the peer. In
-   * a repair, the leader sends the lost data again. The result is empty if the peer has lost
-   * nothing or has been repaired.
+   * A description of the data that the peer has lost or may have lost, and of what is needed to
+   * repair the peer. In a repair, the leader sends the lost data again. The result is empty if the
+   * peer has found no sign of a loss, or has been repaired.
    */
   Optional<String> dataLoss();
 
@@ -120,9 +120,9 @@ public interface RaftStatus {
   boolean incomplete();
 
   /**
-   * True if the peer belongs to the event store and its disk has less free space than {@code
-   * pekko-raft.event-store.min-free-space}. Such a peer receives no log entries as long as a quorum
-   * of the group has enough free space.
+   * True if the peer belongs to the event store and the free space on its disk has fallen below
+   * {@code pekko-raft.event-store.min-free-space}. Such a peer normally receives no log entries as
+   * long as a quorum of the group has enough free space.
    */
   boolean diskFull();
 

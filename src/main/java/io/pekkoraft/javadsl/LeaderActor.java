@@ -20,9 +20,9 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Props;
 
 /**
- * The registration of an application actor that runs on this node only while a local peer is the
- * leader of a Raft group. {@link RaftGroup#spawnWhileLeader} creates the registration, and {@link
- * #stop} cancels it. This class is thread-safe.
+ * The registration of an application actor that runs on this node while a local peer is the leader
+ * of a Raft group. {@link RaftGroup#spawnWhileLeader} creates the registration, and {@link #stop}
+ * cancels it. This class is thread-safe.
  */
 public final class LeaderActor {
   private static final NameRule NAME = new NameRule("The name of a leader's actor", 128);

@@ -72,9 +72,7 @@ public final class RaftAdmin {
   private final Optional<ActorRef<GroupGuardian.Message>> guardian;
   private final LeaderRouter router;
 
-  /**
-   * True if the library chooses the members of this group, so the application cannot change them.
-   */
+  /** True if this object rejects membership changes because the library chooses the members. */
   private final boolean isPlaced;
 
   private @Nullable CompletionStage<Done> stopped;
@@ -253,7 +251,7 @@ public final class RaftAdmin {
    * @return a future that completes when the snapshot is on disk, with the position of the last
    *     entry that the snapshot includes. If it fails with {@link RaftException.ChangeRefused}, no
    *     snapshot was taken, and the exception gives the reason. {@link
-   *     RaftException.OutcomeUnknown} means that the peer has not answered in time
+   *     RaftException.OutcomeUnknown} means that the peer has not answered
    */
   public CompletionStage<LogPosition> takeSnapshot(PeerId peer, Duration timeout) {
     requireNonNull(peer, "peer must not be null");
@@ -275,8 +273,8 @@ public final class RaftAdmin {
    * @param lost the voters that are permanently lost, and so do not have to confirm. If such a
    *     voter has applied the command and replied to the client, that acknowledged write is lost
    * @return a future that completes with the position of the log entry that skips the command, when
-   *     that entry is committed. If it fails with {@link RaftException.ChangeRefused}, the command
-   *     was not skipped, and the exception gives the reason
+   *     that entry is committed. If it fails with {@link RaftException.ChangeRefused}, this request
+   *     has not skipped the command, and the exception gives the reason
    */
   public CompletionStage<LogPosition> skipEntry(LogIndex index, Set<PeerId> lost) {
     requireNonNull(index, "index must not be null");

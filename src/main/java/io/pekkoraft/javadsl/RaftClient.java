@@ -72,8 +72,8 @@ public final class RaftClient {
 
   /**
    * The end of the period that a newly started group is given to elect its first leader, in
-   * nanoseconds by the clock of {@link #registry}. The remainder of this period is added to the
-   * timeout of each request.
+   * nanoseconds by the clock of {@link #registry}. The remainder of this period is added to {@link
+   * #timeout} for each request.
    */
   private final long startDeadline;
 

@@ -56,19 +56,19 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A handle to a Raft group (one Raft cluster) that replicates an application's state machine. The
- * group's members, called peers, run in this actor system or on other nodes. Use this class to
- * spawn the peers, and to send commands and queries. {@link #admin} provides membership changes,
- * leadership transfers and status. This class is thread-safe.
+ * A handle to a Raft group (one Raft cluster) that replicates a state machine. The group's members,
+ * called peers, run in this actor system or on other nodes. Use this class to spawn the peers, and
+ * to send commands and queries. {@link #admin} provides membership changes, leadership transfers
+ * and status. This class is thread-safe.
  *
  * <pre>{@code
  * var counter = RaftGroup.spawn(system, "counter", PeerId.setOf("p1", "p2", "p3"), Counter::new);
  * CompletionStage<Long> sum = counter.propose(new Add(1)).thenCompose(added -> counter.read(new Get()));
  * }</pre>
  *
- * <p>If a request fails, the returned future fails with a {@link RaftException}, whose type
- * indicates whether the request may have taken effect. This class does not retry a command that may
- * have taken effect. Use a {@link RaftClient} to retry such commands safely.
+ * If a request fails, the returned future fails with a {@link RaftException}, whose type indicates
+ * whether the request may have taken effect. This class does not retry a command that may have
+ * taken effect. Use a {@link RaftClient} to retry such commands safely.
  */
 public final class RaftGroup {
   private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
@@ -382,10 +382,10 @@ public final class RaftGroup {
   }
 
   /**
-   * Returns a handle to a group whose peers are not listed in advance, but are looked up through
-   * the {@code PeerLocator} that this node has registered for the group. The set of peers may
-   * change at any time. {@code InternalGroups} calls this private method through a method handle,
-   * on behalf of the library's other packages.
+   * Returns a handle to a group whose peers are not listed in advance, but are looked up when
+   * needed, for example through the {@code PeerLocator} that this node has registered for the
+   * group. The set of peers may change at any time. {@code InternalGroups} calls this private
+   * method through a method handle, on behalf of the library's other packages.
    */
   private static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -396,13 +396,13 @@ public final class RaftGroup {
   }
 
   /**
-   * Returns the application's handle to a machine group, which is a group that {@code ClusterRaft}
-   * runs for a state machine of the application. The library chooses the members of such a group.
-   * {@code InternalGroups} calls this private method through a method handle, on behalf of the
-   * library's other packages.
+   * Returns a handle to a machine group, which is a group that {@code ClusterRaft} runs for a state
+   * machine of the application. The library chooses the members of such a group. {@code
+   * InternalGroups} calls this private method through a method handle, on behalf of the library's
+   * other packages.
    *
    * @param whyClosed returns the reason why the group must not receive requests now, or empty if
-   *     they are allowed. It is called for each request
+   *     they are allowed. It is called repeatedly, because its result may change over time
    */
   private static RaftGroup placed(
       ActorSystem<?> system,
@@ -446,9 +446,10 @@ public final class RaftGroup {
    * <p>The type of a failure indicates whether the command has taken effect:
    *
    * <ul>
-   *   <li>The command had no effect after {@link RaftException.NotLeader} (no leader was found
-   *       within {@code pekko-raft.client.timeout}), {@link RaftException.Overloaded}, {@link
-   *       RaftException.CommandRefused} or {@link RaftException.CommandFailed}.
+   *   <li>The command had no effect after {@link RaftException.NotLeader} (for example, if no
+   *       leader was found within {@code pekko-raft.client.timeout}), {@link
+   *       RaftException.Overloaded}, {@link RaftException.CommandRefused} or {@link
+   *       RaftException.CommandFailed}.
    *   <li>After {@link RaftException.OutcomeUnknown}, the command may have taken effect or may
    *       still do so.
    *   <li>After {@link RaftException.ResultLost}, the command has taken effect, but its result is
@@ -627,8 +628,8 @@ public final class RaftGroup {
 
   /**
    * Stops all peers that this object has spawned, and all actors that it has registered with {@link
-   * #spawnWhileLeader}. If one of these peers is the leader, and the group has peers that are not
-   * being stopped, the leader first tries to transfer leadership.
+   * #spawnWhileLeader}. If one of these peers is the leader, and the group has voters that are not
+   * being stopped, the leader normally first tries to transfer leadership.
    *
    * @return a future that completes when all these peers and actors have stopped. It fails with
    *     {@link RaftException.OutcomeUnknown} if the peers do not stop within {@code
@@ -651,8 +652,8 @@ public final class RaftGroup {
    *
    * <p>If the group runs on several nodes, call this method on each node. The remaining voters keep
    * the group running for as long as they are a majority. A new group with the same founding
-   * members forms only when all of them have deleted the old group, which they may do in any order.
-   * The new group never receives any data of the old group.
+   * members forms when all of them have deleted the old group, which they may do in any order. The
+   * new group never receives any data of the old group.
    *
    * <p>After a failure or a crash, call this method again. The group cannot be spawned on this node
    * while its deletion is unfinished.

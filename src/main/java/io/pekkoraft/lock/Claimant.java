@@ -321,10 +321,11 @@ final class Claimant {
 
   /**
    * Returns true if the log index of a reply is not higher than an index that the claim had seen
-   * before it sent the command. This means that the group has lost all its data and has been
-   * bootstrapped again. {@link KnownClaim} ignores the status in such a reply, because it keeps the
-   * status with the highest index. Without this check, a waiting claim would keep renewing itself
-   * in the new group, but would not notice a grant until that group's log had passed the old index.
+   * before it sent the command. This means that the log has gone backward, normally because the
+   * group has lost all its data and has been bootstrapped again. {@link KnownClaim} ignores the
+   * status in such a reply, because it keeps the status with the highest index. Without this check,
+   * a waiting claim would keep renewing itself in the new group, but would not notice a grant until
+   * that group's log had passed the old index.
    */
   private boolean isFromNewGroup(Answered answered) {
     return answered.reply().index() <= indexBeforeSend;

@@ -90,14 +90,14 @@ public final class HeldLock {
    *
    * <p>A second call has no effect. A call after the lock was lost has no effect either, with one
    * exception. {@linkplain Locks#close Closing} the client (the {@link Locks} object) reports its
-   * locks as lost. Until the client has stopped, this method still passes such a lock to the next
-   * waiter.
+   * locks as lost. Until the client has stopped, this method normally still passes such a lock to
+   * the next waiter.
    *
    * @return a stage that completes when the Raft group has confirmed the release, or immediately if
    *     the lock was lost and the call has no effect. It fails with a {@link
    *     io.pekkoraft.RaftException} if the group does not answer within the lock's time to live,
    *     and with a {@link LockException} if the client stops before the group has answered. In both
-   *     cases, the lock expires
+   *     cases, the lock expires unless the release has taken effect
    */
   public CompletionStage<Done> release() {
     end();

@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  * subscribers) with which the Raft group announces grants.
  *
  * <p>All waiting claims share one subscription to these notifications. When the group replies that
- * a claim has to wait, the claimant sends this actor a {@code Waits} message with the log index of
- * that reply. The first such message starts the subscription after that index, so the subscription
- * includes the later grant of that claim. If a later message has a lower index than the first one,
- * the subscription may have missed a grant, so the sender of that message asks the group again for
- * the status of its claim. If the subscription fails, all waiting claimants ask again, and the next
- * {@code Waits} message starts a new subscription.
+ * a claim has to wait, the claimant normally sends this actor a {@code Waits} message with the log
+ * index of that reply. The first such message starts the subscription after that index, so the
+ * subscription includes the later grant of that claim. If a later message has a lower index than
+ * the first one, the subscription may have missed a grant, so the sender of that message asks the
+ * group again for the status of its claim. If the subscription fails, all waiting claimants ask
+ * again, and the next {@code Waits} message starts a new subscription.
  */
 final class LockClient extends AbstractBehavior<LockClient.Message> {
   private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);

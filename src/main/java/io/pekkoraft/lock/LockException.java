@@ -21,8 +21,8 @@ public final class LockException extends RuntimeException {
      */
     NOT_RENEWED,
     /**
-     * The Raft group that stores the locks no longer has a record of this holder or waiter. The
-     * group was restored or created again, or a clock has drifted by more than {@code
+     * The Raft group that stores the locks no longer has a record of this holder or waiter. For
+     * example, the group was restored or created again, or a clock has drifted by more than {@code
      * pekko-raft.reads.max-clock-drift}.
      */
     REVOKED,

@@ -32,13 +32,13 @@ import org.apache.pekko.Done;
  *
  * <p>After a restore from a backup, the state may be missing locks that were granted between the
  * backup and the restore, and whose holders are still working. The first command after a restore
- * therefore removes all claims, and starts a <em>waiting period</em> as long as the maximum time to
- * live, in which no lock is granted. A recovery from a lost quorum also counts as a restore (see
- * {@link CommandContext#restoredAt()}).
+ * therefore removes all claims, and normally starts a <em>waiting period</em> as long as the
+ * maximum time to live, in which no lock is granted. A recovery from a lost quorum also counts as a
+ * restore (see {@link CommandContext#restoredAt()}).
  *
  * <p>A standby is a copy of the cluster that is kept up to date from the continuous backup. An
- * unforced failover to a standby ({@code backup promote} without {@code --force}) loses no command,
- * so it does not count as a restore. After such a failover, the claims and their timers continue,
+ * unforced failover to a standby ({@code backup promote} without {@code --force}) normally loses no
+ * command, and then does not count as a restore. The claims and their timers continue in that case,
  * and so does an unfinished waiting period from an earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
@@ -111,8 +111,8 @@ final class LockMachine extends StateMachine<LockTable> {
 
   /**
    * Allows locks to be granted again when the waiting period after the latest restore has elapsed.
-   * This command grants no lock itself. Each lock is granted by the next command that adds, renews
-   * or removes one of its claims.
+   * This command grants no lock itself. A lock is granted by a later command, for example when one
+   * of its waiters renews its claim.
    */
   private Effect<Done, LockTable> onReopen(
       CommandContext context, LockTable stored, Reopen reopen) {

@@ -37,19 +37,19 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
  * CompletionStage<Integer> sent = locks.withLock("invoices", lock -> sendInvoices(lock.token()));
  * }</pre>
  *
- * <p>A lock has at most one holder, and is granted to waiters in the order in which their requests
+ * A lock has at most one holder, and is granted to waiters in the order in which their requests
  * reached the group. Locks are not reentrant: each call competes for the lock separately. The name
  * of a lock must have 1 to 255 characters, or the method throws an {@link
  * IllegalArgumentException}.
  *
  * <p>The client renews each held lock and each waiting request in the background. If the client
  * crashes or cannot reach the group, the group removes its locks and requests after the {@linkplain
- * #withTimeToLive time to live}. A holder measures this time on its own monotonic clock, and treats
- * its lock as {@linkplain HeldLock#lost lost} before the group removes it.
+ * #withTimeToLive time to live}. A holder measures this time on its own monotonic clock, and
+ * normally treats its lock as {@linkplain HeldLock#lost lost} before the group removes it.
  *
- * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. A callback that blocks on this
- * dispatcher delays other results, but never a renewal or the report of a {@linkplain HeldLock#lost
- * lost lock}.
+ * <p>Futures are normally completed on {@code pekko-raft.client-dispatcher}. A callback that blocks
+ * on this dispatcher delays other results, but never a renewal or the report of a {@linkplain
+ * HeldLock#lost lost lock}.
  *
  * <p>When Pekko's coordinated shutdown starts, waiting requests are withdrawn and fail with {@link
  * Reason#CLOSED}. Holders keep their locks while the application's services, shards and singletons
@@ -156,8 +156,8 @@ public final class Locks {
   /**
    * Registers the client's tasks with Pekko's coordinated shutdown. The client closes in the first
    * phase after shards and singletons have stopped, because they may hold locks or Pekko leases
-   * ({@link RaftLease}) until then. The Raft peers on a cluster node keep serving until the
-   * following phase, so locks can still be released.
+   * ({@link RaftLease}) until then. The Raft peers on a cluster node normally keep serving until
+   * the following phase, so locks can still be released.
    */
   private static void joinShutdown(
       ActorSystem<?> system,
@@ -198,8 +198,8 @@ public final class Locks {
    *
    * <p>With the default value of {@code pekko-raft.reads.max-clock-drift}, a holder renews its lock
    * after about 20% of the time to live, and gives it up after about 80% if no renewal is
-   * confirmed. The holder therefore keeps its lock through an election, a pause or a network
-   * partition that lasts up to 60% of the time to live.
+   * confirmed. The holder therefore normally keeps its lock through an election, a pause or a
+   * network partition that lasts up to 60% of the time to live.
    *
    * @param timeToLive the time to live, from 3 seconds to 2 minutes
    * @throws IllegalArgumentException if {@code timeToLive} is outside that range
@@ -262,8 +262,9 @@ public final class Locks {
    *
    * @return a future with the lock. It fails with a {@link LockException} if the lock's queue is
    *     full or the client is closed, and with a {@link RaftException} if the group rejects the
-   *     request, for example because the group has too many timers (the state machine starts one
-   *     replicated timer for each holder and each waiter, to remove it after its time to live)
+   *     request with an error that the client does not retry, for example because the group has too
+   *     many timers (the state machine starts one replicated timer for each holder and each waiter,
+   *     to remove it after its time to live)
    */
   public CompletableFuture<HeldLock> acquire(String name) {
     return claim(name, true, Optional.empty(), Optional::orElseThrow);
@@ -312,8 +313,8 @@ public final class Locks {
   /**
    * Closes this client and all copies that were made with {@link #withTimeToLive}. Waiting requests
    * are withdrawn and fail. Locks that are still held are reported as {@linkplain HeldLock#lost
-   * lost}. Such a lock passes to the next waiter if its {@link #withLock} job finishes, or its
-   * holder releases it, within 3 seconds. Otherwise the lock expires after its time to live.
+   * lost}. Such a lock normally passes to the next waiter if its {@link #withLock} job finishes, or
+   * its holder releases it, within 3 seconds. Otherwise the lock expires after its time to live.
    *
    * @return a stage that completes when the client has stopped
    */

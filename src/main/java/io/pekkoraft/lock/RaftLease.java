@@ -27,10 +27,10 @@ import org.apache.pekko.coordination.lease.javadsl.Lease;
  * instead.
  *
  * <p>A lease is implemented as the lock with the same name, and the setting {@code
- * heartbeat-timeout} is the lock's time to live. The lease survives an election in the Raft group
- * that stores the locks. If that group does not answer, an acquisition fails after {@code
- * pekko-raft.client.timeout}, and a release fails after the time to live. The settings {@code
- * heartbeat-interval} and {@code lease-operation-timeout} are not used.
+ * heartbeat-timeout} is the lock's time to live. The lease normally survives an election in the
+ * Raft group that stores the locks. If that group does not answer, an acquisition fails after
+ * {@code pekko-raft.client.timeout}, and a release fails after the time to live. The settings
+ * {@code heartbeat-interval} and {@code lease-operation-timeout} are not used.
  */
 public final class RaftLease extends Lease {
   private static final String RESOLVER = "pekko.cluster.split-brain-resolver.";
@@ -49,9 +49,9 @@ public final class RaftLease extends Lease {
   private final LocksOfSystem registered;
 
   /**
-   * The lock that this lease holds after its latest acquisition or release, or empty if it holds no
-   * lock. The next operation waits for this future, so operations run one at a time. The future
-   * never fails.
+   * The lock that this lease held right after its latest acquisition or release, or empty if it
+   * held no lock then. The next operation waits for this future, so operations run one at a time.
+   * The future never fails.
    */
   private CompletableFuture<Optional<HeldLock>> current =
       CompletableFuture.completedFuture(Optional.empty());

@@ -34,7 +34,8 @@ public final class View<R> {
 
   /**
    * The maximum number of indexes in all tables of a view together. The number is limited because
-   * each commit to the view contains a list of all indexes, and a commit has a limited size.
+   * the projection includes a list of all indexes when it commits changed rows, and a commit has a
+   * limited size.
    */
   private static final int MAX_INDEXES = 128;
 
@@ -131,9 +132,10 @@ public final class View<R> {
    * new fields. The instance continues when its node runs the newer release. An instance with an
    * older version also does not take part in a rebuild of the view. Readers ignore the version.
    *
-   * <p>A projection fails to start if it declares the same version as the newest release that has
-   * run, but different tables or fields. This check cannot detect a change inside an {@code Object}
-   * or a JSON tree, a new key in a map, or a change that is made only in a serializer.
+   * <p>A projection normally fails to start if it declares the same version as the newest release
+   * that has run, but different tables or fields. This check cannot detect a change inside an
+   * {@code Object} or a JSON tree, a new key in a map, or a change that is made only in a
+   * serializer.
    *
    * @throws IllegalArgumentException if the version is less than 1
    */

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The event store identifies an index by its name and value type. When you change how the value
  * is computed, also change the name, so that the index is filled again from the existing rows. When
- * the view's projection starts, it checks the index against a sample of the rows, and fails if they
- * do not match. The sample is only about 128 KiB at the start of the table and about 128 KiB at its
- * end, so a forgotten change of the name may go unnoticed.
+ * the view's projection starts, it normally checks the index against a sample of the rows, and
+ * fails if they do not match. The sample is only about 128 KiB at the start of the table and about
+ * 128 KiB at its end, so a forgotten change of the name may go unnoticed.
  *
  * <p>The name of an index consists of 1 to 64 ASCII letters, digits, dots, hyphens or underscores.
  * An indexed value may be up to 1024 bytes long, including all parts of a compound value. A row may
@@ -133,9 +133,9 @@ public final class ViewIndex<R, V> {
    *     ViewIndex.instant("placed-at", Order::placedAt))
    * }</pre>
    *
-   * <p>A row is omitted from the index only if its first part is null. A null in a later part sorts
-   * last and matches no condition, as in PostgreSQL. If parts have several values, the row is
-   * indexed under each combination of them.
+   * A row is omitted from the index only if its first part is null or has no values. A null in a
+   * later part sorts last and matches no condition, as in PostgreSQL. If parts have several values,
+   * the row is indexed under each combination of them.
    *
    * @param parts 2 to 8 indexes that define the parts. They do not have to be added to the table,
    *     and their names are not stored

@@ -95,33 +95,53 @@ public final class ViewQuery<R, V> {
     return with(List.copyOf(fixed), parts.conditions(), parts.isDescending(), parts.pageToken());
   }
 
-  /** Selects the rows whose key or indexed value is equal to {@code value}. */
+  /**
+   * Selects the rows whose key or indexed value is equal to {@code value}. For a compound key or
+   * index, the condition applies to the first part for which {@link #within} has not given a value.
+   */
   public ViewQuery<R, V> equalTo(V value) {
     return atLeast(value).atMost(value);
   }
 
-  /** Selects the rows whose key or indexed value is greater than or equal to {@code value}. */
+  /**
+   * Selects the rows whose key or indexed value is greater than or equal to {@code value}. For a
+   * compound key or index, the condition applies to the first part for which {@link #within} has
+   * not given a value.
+   */
   public ViewQuery<R, V> atLeast(V value) {
     return and(Operator.AT_LEAST, value);
   }
 
-  /** Selects the rows whose key or indexed value is greater than {@code value}. */
+  /**
+   * Selects the rows whose key or indexed value is greater than {@code value}. For a compound key
+   * or index, the condition applies to the first part for which {@link #within} has not given a
+   * value.
+   */
   public ViewQuery<R, V> above(V value) {
     return and(Operator.ABOVE, value);
   }
 
-  /** Selects the rows whose key or indexed value is less than or equal to {@code value}. */
+  /**
+   * Selects the rows whose key or indexed value is less than or equal to {@code value}. For a
+   * compound key or index, the condition applies to the first part for which {@link #within} has
+   * not given a value.
+   */
   public ViewQuery<R, V> atMost(V value) {
     return and(Operator.AT_MOST, value);
   }
 
-  /** Selects the rows whose key or indexed value is less than {@code value}. */
+  /**
+   * Selects the rows whose key or indexed value is less than {@code value}. For a compound key or
+   * index, the condition applies to the first part for which {@link #within} has not given a value.
+   */
   public ViewQuery<R, V> below(V value) {
     return and(Operator.BELOW, value);
   }
 
   /**
-   * Selects the rows whose key or indexed value is a string that starts with {@code prefix}.
+   * Selects the rows whose key or indexed value is a string that starts with {@code prefix}. For a
+   * compound key or index, the condition applies to the first part for which {@link #within} has
+   * not given a value.
    *
    * @throws IllegalArgumentException if the prefix, or the part with which it is compared, is not a
    *     string
@@ -166,7 +186,7 @@ public final class ViewQuery<R, V> {
 
   /**
    * Checks that a value has the type of the key or index part at {@code position}, and returns the
-   * value in normalized form. Without this check, a value of the wrong type would silently select
+   * value in normalized form. Without this check, a value of the wrong type could silently select
    * no rows.
    */
   private Object checked(int position, @Nullable Object value) {

@@ -80,9 +80,10 @@ public final class ViewTable<R> {
   /**
    * Returns a copy of this table with an additional secondary index.
    *
-   * <p>If the table already has rows, the view's projection fills the index from them, and queries
-   * that use the index fail until it is complete. For a table with rows, therefore, add the index
-   * in one release of the application, and start to query it in the next release.
+   * <p>If the table already has rows, the view's projection fills the index from them. Until the
+   * index is complete, a {@code ViewReader} fails the queries that use it. For a table with rows,
+   * therefore, add the index in one release of the application, and start to query it in the next
+   * release.
    *
    * @throws IllegalArgumentException if the table already has an index with that name, or already
    *     has 16 indexes

@@ -233,12 +233,12 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Notifies a peer that it is about to be stopped. If the peer is the leader, it first transfers
-   * leadership. Unless it is still starting up, the peer does not become leader for the next 2
-   * seconds. If it is still running after that time, it takes part in elections again.
+   * Notifies a peer that it is about to be stopped. If the peer is the leader, it first tries to
+   * transfer leadership. Unless it is still starting up, the peer does not become leader for the
+   * next 2 seconds. If it is still running after that time, it takes part in elections again.
    *
-   * @param leaving the peers that will be stopped at the same time. The leader does not start a
-   *     transfer to these peers
+   * @param leaving the peers that will be stopped at the same time. The leader does not choose any
+   *     of them when it starts a transfer for this request
    * @param replyTo receives {@link Done} when the peer is no longer the leader, or when it has
    *     given up transferring leadership
    */

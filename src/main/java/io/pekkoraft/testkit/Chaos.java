@@ -65,8 +65,7 @@ public final class Chaos {
   private int nextCommandNumber;
 
   /**
-   * The number of upcoming leaders that will be crashed or isolated immediately after their
-   * election.
+   * The number of upcoming leaders that are to be crashed or isolated right after their election.
    */
   private int leadersToDisturb;
 
@@ -243,8 +242,9 @@ public final class Chaos {
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
       cluster.runFor(Duration.ofNanos(1 + random.nextLong(2 * faultInterval.toNanos())));
-      // Request a status and ignore the result. The call itself checks that the peer's term, commit
-      // index and applied index have not decreased.
+      // Request a status and ignore the result. If the peer replies, the call itself checks that
+      // the peer's term, commit index and applied index have not decreased while its process was
+      // running.
       cluster.status(randomPeer());
       for (var fault : Fault.values()) {
         if (random.nextDouble() < probabilities.get(fault)) {

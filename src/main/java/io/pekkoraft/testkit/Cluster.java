@@ -399,7 +399,8 @@ public final class Cluster {
 
   /**
    * Starts a separate process that subscribes to the values of the given type that the state
-   * machine publishes from now on. A command handler publishes a value with {@code thenPublish}.
+   * machine publishes after the subscription has opened. A command handler publishes a value with
+   * {@code thenPublish}.
    */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type) {
     return subscribe(type, Optional.empty());
@@ -422,8 +423,8 @@ public final class Cluster {
 
   /**
    * Calls {@link SimulatedSubscriber#reconnect} and {@link SimulatedSubscriber#resume} on all
-   * subscribers, and waits until each subscriber has received all published values, has failed, or
-   * has crashed.
+   * subscribers, and waits up to one virtual minute until each subscriber has received all
+   * published values, has failed, or has crashed.
    */
   void awaitSubscribers() {
     subscribers.forEach(SimulatedSubscriber::reconnect);
@@ -465,7 +466,7 @@ public final class Cluster {
 
   /**
    * Returns the number of requests that were sent to a peer with {@link #propose} or {@link #read}
-   * since its last start and that the peer has not answered. Returns 0 if the peer is stopped.
+   * since its last start and that are still unanswered. Returns 0 if the peer is stopped.
    */
   public int pending(PeerId id) {
     return clients.pending(network.requirePeer(id));
@@ -552,7 +553,7 @@ public final class Cluster {
 
   /**
    * Returns the status of the {@linkplain #connected connected} leader with the highest term, or
-   * empty if no connected peer is a leader.
+   * empty if no connected peer reports in its {@link #status} that it is a leader.
    */
   Optional<RaftStatus> leaderStatus() {
     return connected().stream()
@@ -573,9 +574,9 @@ public final class Cluster {
 
   /**
    * Returns the {@linkplain #connected connected} leader with the highest term, provided that all
-   * connected members follow it. Otherwise the result is empty. A member does not have to follow
-   * the leader if it reports an incarnation mismatch, which means that it has lost the disk with
-   * which it became a member.
+   * connected members follow it according to their {@link #status}. Otherwise the result is empty.
+   * A member does not have to follow the leader if it reports an incarnation mismatch, which means
+   * that it has lost the disk with which it became a member.
    */
   public Optional<PeerId> leader() {
     return leaderStatus()
@@ -608,7 +609,7 @@ public final class Cluster {
 
   /**
    * Returns the configuration of the {@linkplain #connected connected} leader with the highest
-   * term, or empty if there is no such leader.
+   * term, or empty if no connected peer reports in its {@link #status} that it is a leader.
    */
   public Optional<VersionedConfiguration> members() {
     return leaderStatus().map(RaftStatus::configuration);
@@ -676,10 +677,10 @@ public final class Cluster {
   }
 
   /**
-   * Waits until all running members have applied the same commands. While a timer of the state
-   * machine (a command that it has scheduled for later) is pending, the method waits only for the
-   * commands that some peer had applied before this call, because timers may keep issuing new
-   * commands forever.
+   * Waits up to ten virtual seconds until all running members have applied the same commands. While
+   * a timer of the state machine (a command that it has scheduled for later) is pending, the method
+   * waits only for the commands that some peer had applied before this call, because timers may
+   * keep issuing new commands forever.
    */
   public void awaitAgreement() {
     var last = oracles.lastCommandIndex();
@@ -705,8 +706,8 @@ public final class Cluster {
   }
 
   /**
-   * Returns true if so many peers have lost their disk or the end of their log that the group can
-   * never elect a leader again.
+   * Returns true if so many peers have lost their disk or the end of their log that the remaining
+   * peers are too few for a quorum. Such a group is normally unable to elect a leader again.
    */
   public boolean hasLostQuorumPermanently() {
     return oracles.configurations().hasLostQuorumPermanently();
@@ -729,7 +730,7 @@ public final class Cluster {
 
   /**
    * Schedules {@code action} to run after {@code delay} of virtual time. The action does not run if
-   * the test has finished by then.
+   * the simulated run has ended by then.
    */
   public void later(Duration delay, Runnable action) {
     world.after(delay.toNanos(), action);

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  *
  * <p>A configuration may record the <em>incarnation</em> of a peer, which identifies the life of
  * that peer on one disk. A peer that returns with an empty disk is a new incarnation, and does not
- * count toward a quorum in place of the old incarnation.
+ * count toward a quorum of a configuration that records the old incarnation.
  */
 final class ConfigurationOracle {
   private final Oracles.Violations violations;
@@ -164,8 +164,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Returns true if the group has lost so many disks that it cannot elect a leader in any
-   * configuration that is in use or may be used again.
+   * Returns true if so many peers have lost their disk or the end of their log that the remaining
+   * peers are not a quorum of any configuration that is in use or may be used again.
    */
   boolean hasLostQuorumPermanently() {
     var inUse = inUse(disks.peers()).toList();
@@ -236,8 +236,8 @@ final class ConfigurationOracle {
   /**
    * Checks a change to a peer's Raft state, such as appended log entries, that has become durable
    * on the peer's disk. The peers may bootstrap only one group, although a {@code GroupForced}
-   * event, which an operator's loss-of-quorum recovery writes, may introduce another group id. Each
-   * configuration in a log must be a legal transition from the previous configuration.
+   * event, which is written for example by a loss-of-quorum recovery, may introduce another group
+   * id. Each configuration in a log must be a legal transition from the previous configuration.
    */
   void synced(PeerId peer, PeerEvent event) {
     if (event instanceof PeerEvent.GroupForced forced) {

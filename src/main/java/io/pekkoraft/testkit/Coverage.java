@@ -20,12 +20,15 @@ public final class Coverage {
   public enum Kind {
     /** The simulation has injected a fault. */
     FAULT,
-    /** A peer has changed its role, for example from follower to candidate. */
+    /**
+     * A peer has changed its role, for example from follower to candidate, or has a new term or
+     * leader.
+     */
     TRANSITION,
     /**
      * A peer has taken, sent or installed a snapshot. This kind also counts the cases in which a
-     * leader sends old log entries that its snapshot already covers, but that are still on its
-     * disk.
+     * leader sends old log entries that it has already discarded from its log after a snapshot, but
+     * that are still on its disk.
      */
     SNAPSHOT,
     /**
@@ -34,8 +37,8 @@ public final class Coverage {
      */
     REQUEST,
     /**
-     * A client with a session has sent a command for the first time, has sent a command again, or
-     * has been answered with an error.
+     * A command of a client with a session has reached a peer, either for the first time or again,
+     * or a peer has answered such a client with an error.
      */
     SESSION
   }

@@ -189,9 +189,10 @@ public final class Disk {
   }
 
   /**
-   * The data that an {@code OnDiskStateMachine}, which keeps its state in files instead of in
-   * memory, stores on this disk in addition to the peer's journal and snapshots. The disk notifies
-   * the store of a power loss, and of the removal of all injected faults by {@link Disk#recover}.
+   * The data that an {@code OnDiskStateMachine} (a state machine that can keep data in files as
+   * well as in memory) stores on this disk in addition to the peer's journal and snapshots. The
+   * disk notifies the store of a power loss, and of the removal of all injected faults by {@link
+   * Disk#recover}.
    */
   interface Store {
     void losePower();

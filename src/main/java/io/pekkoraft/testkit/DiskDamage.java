@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 
 /**
  * A fault injector that {@link Chaos} uses to destroy part of the data on a random peer's disk:
- * either the end of the log or all snapshots. The peer is then restarted and must get the lost data
- * back from its group.
+ * either the end of the log or all snapshots. The peer is then restarted, and normally has to get
+ * the lost data back from its group.
  *
  * <p>The injector is active in about one third of the runs. It damages a disk only if the {@code
  * canLoseData} predicate confirms that the group can tolerate the loss.

@@ -47,8 +47,9 @@ final class DiskModels {
 
   /**
    * Records that a peer has lost the end of its journal, so that only {@code events} remain. The
-   * peer counts as <em>incomplete</em>, which means that it must not vote, until a leader has
-   * repaired it by sending it the missing entries.
+   * model treats the peer as <em>incomplete</em>, and therefore as unable to vote, until the peer
+   * records that it has been repaired. Normally, a leader repairs the peer by sending it the
+   * missing entries.
    */
   void shortened(PeerId peer, List<Object> events) {
     var state = new PersistentState(founders);
@@ -65,8 +66,8 @@ final class DiskModels {
   }
 
   /**
-   * Returns true if the peer has lost its snapshot or the end of its journal, and has not been
-   * repaired yet.
+   * Returns true if the peer's current disk has lost the end of its journal or the snapshot that
+   * the journal refers to, and the peer has not been repaired yet.
    */
   boolean isDamaged(PeerId peer) {
     return of(peer).isDamaged(snapshots.get(peer));
@@ -87,9 +88,9 @@ final class DiskModels {
 
   /**
    * Returns true if the peer is a founding member that either has the group's data, or has lost
-   * that data and recorded an incarnation mismatch. A peer records a mismatch when the group
-   * reports that it knows the peer with a different disk. In both cases, the peer refuses to take
-   * part in bootstrapping a second group.
+   * that data and recorded an incarnation mismatch. A peer without that data records a mismatch
+   * when the group reports that it knows the peer with a different disk. In both cases, the peer
+   * refuses to take part in bootstrapping a second group.
    */
   boolean isFounderThatHadData(PeerId peer) {
     return isFounderWithData(peer) || founders.contains(peer) && of(peer).hasIncarnationMismatch();

@@ -29,7 +29,8 @@ final class ElectionOracle {
 
   /**
    * For each peer, the newest term in which the peer has requested or granted a vote, sent {@code
-   * AppendEntries}, or acknowledged entries.
+   * AppendEntries}, or acknowledged entries. The term is forgotten when the peer loses its disk or
+   * the end of its log.
    */
   private final Map<PeerId, Term> newestSentTerm = new TreeMap<>();
 

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The check that {@link Simulation} runs after the body of each test. It clears all injected
- * faults, and then verifies that the peers converge on the same state and that the replies to the
- * clients match the applied commands. For example, the check fails if a command was acknowledged
- * but is missing from the final state.
+ * The check that {@link Simulation} runs after the body of each test. It clears the faults of the
+ * network and the disks, starts all peers, and then verifies that the peers converge on the same
+ * state and that the replies to the clients match the applied commands. For example, the check
+ * fails if a command was acknowledged but is missing from the applied commands.
  *
  * <p>If so many disks are lost that the group has no quorum, the check verifies only that no peer
  * becomes leader.
@@ -79,9 +79,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks, by comparing each peer's number of pending timers with the number that {@link
-   * TimerOracle} expects, that no peer has lost a pending timer or still holds a timer that has
-   * fired or was canceled.
+   * Checks that no running member has lost a pending timer or still holds a timer that has fired or
+   * was canceled. For each member that has applied the last command, the method compares the number
+   * of pending timers with the number that {@link TimerOracle} expects.
    */
   private void requireSamePendingTimers() {
     for (var id : cluster.runningMembers()) {
@@ -137,9 +137,9 @@ final class FinalCheck {
   }
 
   /**
-   * Returns true if the group has a leader, no running member is still waiting to get lost data
-   * back, and all running members have the same last index and have committed and applied their
-   * whole log.
+   * Returns true if the group has a leader that the running members follow, no running member is
+   * still waiting to get lost data back, and all running members have the same last index and have
+   * committed and applied their whole log.
    *
    * <p>Equal applied indexes would not be enough: until a new leader commits an entry of its own
    * term, it is possible that no member has applied the last acknowledged entry. The logs are not

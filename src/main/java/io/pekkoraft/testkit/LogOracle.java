@@ -82,11 +82,11 @@ final class LogOracle {
 
   /**
    * Returns the number of entries that leaders have appended for the state machine without a client
-   * request. These entries fire the state machine's timers (commands that it has scheduled for
-   * later), record the elapsed time for the timers, or switch the group to a newer version of the
-   * state machine. Redundant entries count only once (see {@link #countIfForMachine}). {@link
-   * Oracles} fails a run if a log is longer than expected, and adds this number to the expected
-   * length.
+   * request, and that have reached a disk. These entries fire the state machine's timers (commands
+   * that it has scheduled for later), record the elapsed time for the timers, or switch the group
+   * to a newer version of the state machine. Redundant entries count only once (see {@link
+   * #countIfForMachine}). {@link Oracles} fails a run if a log is longer than expected, and adds
+   * this number to the expected length.
    */
   long entriesForMachine() {
     return entriesForMachine.size();

@@ -57,8 +57,8 @@ final class LogOrderCheck {
    * Creates a check against the commands in {@code log}.
    *
    * @param keyOf maps a command or query to a key of the test's choice, such as the id of the item
-   *     that it accesses. The key only shortens the failure report, which lists the commands that
-   *     have the same key as the offending request, and the commands of timers
+   *     that it accesses. The key is used only to shorten the failure report. That report omits a
+   *     client's command if its key differs from the key of the offending request
    */
   LogOrderCheck(ReplayedLog log, Function<Object, ?> keyOf) {
     this.log = log;

@@ -121,7 +121,8 @@ final class MembershipChurn {
 
   /**
    * Returns true if {@code victim} may lose data now. Among other conditions, the group must keep a
-   * quorum of undamaged peers, and no membership change may be in flight.
+   * quorum of undamaged peers, and no membership change that this class has requested may still be
+   * waiting for its reply.
    */
   boolean canLoseData(PeerId victim) {
     changesInFlight.removeIf(change -> change.get().isPresent());

@@ -86,9 +86,9 @@ final class NotificationOracle {
   }
 
   /**
-   * Returns true if two notifications have the same bytes or equal deserialized values. Both
-   * comparisons are needed, because equal values may be serialized to different bytes, and a
-   * value's class may not implement {@code equals}.
+   * Returns true if two notifications have the same log index, and the same bytes or equal
+   * deserialized values. Both the bytes and the values are compared, because equal values may be
+   * serialized to different bytes, and a value's class may not implement {@code equals}.
    */
   private static boolean isSame(
       SerializedNotification one, SerializedNotification other, CommandCodec codec) {

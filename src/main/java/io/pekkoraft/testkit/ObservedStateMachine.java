@@ -136,9 +136,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
             ApplicationCode.call(
                 () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
-        // Report the command as applied only if the failure is deterministic, because every peer
-        // then fails in the same way and continues with the next entry. After a failure that may be
-        // specific to this process, the peer may execute the command again.
+        // Report the command as applied only if the failure is deterministic, because every peer is
+        // then expected to fail in the same way and to continue with the next entry. After a
+        // failure that may be specific to this process, the peer may execute the command again.
         if (failure.isDeterministic()) {
           reportApplied(context, command, Optional.empty(), observed);
         }
@@ -197,9 +197,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   /**
-   * Returns true if the peer can start the timers of the effect, which requires that it can
-   * serialize their commands. Otherwise the peer will stop applying its log, and this method
-   * reports the problem to the oracles.
+   * Returns true if the peer can serialize and deserialize the commands of the timers that the
+   * effect starts. Otherwise the peer will stop applying its log, and this method reports the
+   * problem to the oracles.
    */
   private boolean canStartTimers(CommandContext context, Command<?> command, Effect<?, S> effect) {
     try {

@@ -141,9 +141,9 @@ final class Oracles {
   }
 
   /**
-   * Sets how many no-op entries the leaders may have appended to compare the states of the peers. A
-   * leader periodically appends a no-op to mark the index at which the peers compare their states.
-   * The limit is a supplier because it grows with virtual time.
+   * Sets how many no-op entries the leaders may have appended to compare the states of the peers.
+   * While the state changes, a leader periodically appends a no-op to mark the index at which the
+   * peers compare their states. The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
@@ -241,12 +241,18 @@ final class Oracles {
         Coverage.Kind.TRANSITION, (before == null ? "boot" : before) + " > " + changed.role());
   }
 
-  /** Returns the peers that currently cannot apply their logs, each with the reason. */
+  /**
+   * Returns the peers that have reported that they cannot apply their logs, and have neither
+   * resumed nor restarted since, each with the reason.
+   */
   Map<PeerId, String> applyFailures() {
     return Collections.unmodifiableMap(applyFailures);
   }
 
-  /** Returns the peers that have bootstrapped or joined a group at any time during the run. */
+  /**
+   * Returns the peers that have reported, at any time during the run, that they have bootstrapped
+   * or joined a group.
+   */
   Set<PeerId> joinedPeers() {
     return joined;
   }
@@ -380,11 +386,11 @@ final class Oracles {
   }
 
   /**
-   * Fails the run because a value cannot be serialized, which means that {@code request} would work
-   * only within one JVM.
+   * Fails the run because a value cannot be serialized or deserialized, which means that {@code
+   * request} would work only within one JVM.
    *
-   * @param sent the value that cannot be serialized: a query, a result, or a value that the state
-   *     machine publishes to its subscribers
+   * @param sent the value that cannot be serialized or deserialized: a query, a result, or a value
+   *     that the state machine publishes to its subscribers
    */
   void notSerializable(Object request, Object sent, ApplicationFailure reason) {
     violations
@@ -415,10 +421,10 @@ final class Oracles {
    * effect is what the state machine returns when it handles the command. The run fails unless
    * {@link #tolerateUnserializableEffects} was called.
    *
-   * <p>An effect can publish values to the state machine's subscribers. A real group would lose
-   * these values if one of them cannot be serialized or if they are too large. An effect can also
-   * start a timer, which submits another command later. If the timer's command cannot be
-   * serialized, a real group would stop applying its log.
+   * <p>An effect can publish values to the state machine's subscribers. A real group would normally
+   * lose these values if one of them cannot be serialized or if they are too large. An effect can
+   * also start a timer, which submits another command later. If the timer's command cannot be
+   * serialized, a real group would normally stop applying its log.
    *
    * @param problem a clause that names the cause, which follows the word "because" in the error
    *     message

@@ -113,8 +113,8 @@ public final class PeerProcess {
   }
 
   /**
-   * Adds an event of this process to the trace of the run. The last events of the trace are shown
-   * when the run fails.
+   * Adds an event of this process to the trace of the run. The last events of the trace are
+   * normally shown when the run fails.
    */
   public void record(String event) {
     shared.trace().record(shared.world().now(), node, event);

@@ -266,10 +266,11 @@ final class PeerProcesses {
   }
 
   /**
-   * Marks each process that has had a disk failure, so that the process is restarted if its peer
-   * actor stops later. A peer stops itself after a failed write, but may notice the failure long
-   * after the disk has recovered, for example because its process is paused. Without the mark, that
-   * process would stay down after {@link Cluster#recover} has returned.
+   * Marks each process for which the simulated disk has recorded a storage failure, so that the
+   * process is restarted if its peer actor stops later. A peer stops itself after a failed journal
+   * write, but may notice the failure long after the disk has recovered, for example because its
+   * process is paused. Without the mark, that process could stay down after {@link Cluster#recover}
+   * has returned.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()

@@ -10,9 +10,9 @@ import java.util.Optional;
  * uses this record to set the state with which the peer starts, and to inspect what the peer has
  * stored.
  *
- * @param currentTerm the latest term that the peer has seen
+ * @param currentTerm the latest term that the peer has stored
  * @param votedFor the candidate for which the peer voted in {@code currentTerm}, or empty if the
- *     peer has not voted in that term
+ *     peer has stored no vote in that term
  * @param log the log entries, starting at index 1. After a snapshot, the list contains only the
  *     entries that the snapshot has not replaced
  */

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 /**
  * The model that the {@link Oracles} (the checkers that observe a simulated run) keep of one peer's
  * disk: the persistent state of Figure 2 of the Raft paper, the group id, and the configurations.
- * The model is built by applying each journal event when the simulated disk syncs it, so it
- * contains only durable state.
+ * The model is derived from the journal events that the simulated disk has synced, so it does not
+ * include writes that are not durable yet.
  *
  * <p>A <em>position</em> is the term and index of a log entry. The <em>incarnation</em> identifies
  * the life of a peer on one disk, so that the group can recognize a peer that has returned with an
@@ -108,9 +108,9 @@ final class PersistentState {
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
       // The snapshot contains the configuration that is in effect at the snapshot's index. The
-      // version of a configuration is the index of its log entry. Remove any configuration between
-      // that version and the snapshot's index. It can only come from an uncommitted entry of this
-      // peer, which a snapshot from the leader has replaced.
+      // version of a configuration is normally the index of its log entry. Remove any configuration
+      // between that version and the snapshot's index. Such a configuration can come from a
+      // conflicting entry of this peer, which a snapshot from the leader has replaced.
       configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
@@ -134,8 +134,8 @@ final class PersistentState {
   }
 
   /**
-   * Returns true if the peer has lost the end of its log and no leader has restored the entries
-   * yet, or if the snapshot that its journal refers to is missing from {@code files}.
+   * Returns true if the peer is marked as having lost the end of its log, or if the snapshot that
+   * its journal refers to is missing from {@code files}.
    */
   boolean isDamaged(SimulatedSnapshots files) {
     return isIncomplete || snapshot.filter(id -> !files.contains(id)).isPresent();

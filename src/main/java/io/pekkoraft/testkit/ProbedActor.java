@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 final class ProbedActor {
   /**
    * The maximum time, in seconds of real time, for which the test's thread waits for the peer. The
-   * limit is expected to be reached only if a handler of the state machine blocks.
+   * limit is expected to be reached only if the state machine blocks.
    */
   private static final long TIMEOUT_SECONDS = 60;
 
@@ -74,7 +74,8 @@ final class ProbedActor {
    * Waits until the peer completes {@code result}, and returns the value.
    *
    * @throws AssertionError if the peer has failed or does not respond in time
-   * @throws IllegalStateException if the peer has stopped without completing {@code result}
+   * @throws IllegalStateException if the peer has stopped without a failure, and has not completed
+   *     {@code result}
    */
   <T> T await(CompletableFuture<T> result) {
     waitFor(CompletableFuture.anyOf(result, failed, stopped));

@@ -206,8 +206,9 @@ public final class ProbedPeer implements AutoCloseable {
   }
 
   /**
-   * Prevents journal writes from completing until {@link #resumeDisk} is called. A test can use
-   * this to check that the peer does not send a reply before the corresponding write is durable.
+   * Prevents journal writes from completing until {@link #resumeDisk} or {@link #restart} is
+   * called. A test can use this to check that the peer does not send a reply before the
+   * corresponding write is durable.
    */
   public void stallDisk() {
     actor.awaitIdle();

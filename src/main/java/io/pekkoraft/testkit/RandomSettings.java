@@ -21,9 +21,9 @@ final class RandomSettings {
   }
 
   /**
-   * Returns random timeouts for one peer, derived from the {@code settings} of the other peers, and
-   * randomly turns lease-based reads ({@code reads.lease}) on or off. The result may differ from
-   * those settings, which simulates a rolling restart with a changed configuration.
+   * Returns random timeouts for one peer, derived from the {@code settings} with which the group
+   * started, and randomly turns lease-based reads ({@code reads.lease}) on or off. The result may
+   * differ from those settings, which simulates a rolling restart with a changed configuration.
    */
   static String differentFrom(PeerSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();

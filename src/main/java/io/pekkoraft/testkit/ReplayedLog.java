@@ -14,9 +14,9 @@ import java.util.TreeMap;
  * A reference copy of a simulated group's state machine, against which the results that clients
  * have received are checked (see {@link LogOrderCheck} and {@link MonotonicReads}).
  *
- * <p>As soon as any peer has applied a command, this class applies the command to its own instance
- * of the state machine, with the context that the command had in the log. It keeps the result of
- * each command and the state at every log index.
+ * <p>As soon as any peer has successfully applied a command, this class applies the command to its
+ * own instance of the state machine, with the context that the command had in the log. It keeps the
+ * result of each such command and the state at every log index.
  *
  * <p>A test may deploy several <em>releases</em> (implementations) of the state machine, to
  * simulate an upgrade. A state machine <em>version</em> selects the rules by which commands are
@@ -40,8 +40,9 @@ final class ReplayedLog {
   /**
    * A command that took effect, together with its result.
    *
-   * @param after the number of the last call or return of a client before any peer applied the
-   *     command. The clients' {@code History} numbers all calls and returns consecutively
+   * @param after the number of the last call or return that the clients' {@code History} had
+   *     recorded before any peer applied the command. The history numbers its calls and returns
+   *     consecutively
    */
   record Step(AppliedCommand applied, Object result, long after) {
     long index() {

@@ -60,8 +60,9 @@ public final class Request<R> {
   }
 
   /**
-   * Fails the run if the command was rejected because it cannot be serialized. Without this check,
-   * the test would only see that the group makes no progress.
+   * Fails the run if the request was rejected because a value cannot be serialized. That value is
+   * normally the command. Without this check, the test would only see that the group makes no
+   * progress.
    */
   private void requireSerializable() {
     if (reply.isError()

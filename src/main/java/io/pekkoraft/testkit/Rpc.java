@@ -78,8 +78,9 @@ public sealed interface Rpc {
    * The reply of a follower that has rejected an {@link AppendEntries} request, for example because
    * its log does not contain the preceding entry or because it has seen a newer term.
    *
-   * @param prevLogIndex the {@code prevLogIndex} of the rejected request. If the follower has no
-   *     memory left for the entries, this index and the index of {@code hint} are 0
+   * @param prevLogIndex the {@code prevLogIndex} of the rejected request. If the follower rejects
+   *     the entries because it has no memory left for them, this index and the index of {@code
+   *     hint} are 0
    * @param hint the position of the last entry in the follower's log that may match the leader's
    *     log. The leader uses the hint to choose where to retry
    */

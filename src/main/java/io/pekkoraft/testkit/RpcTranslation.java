@@ -32,8 +32,8 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
 
   /**
    * The heartbeat round number in the replies of probes. A leader numbers its rounds of heartbeats,
-   * and a real follower repeats the number in its reply. The leader treats a reply with this value
-   * as a reply to its latest round.
+   * and a real follower normally repeats the number in its reply. The leader treats a reply with
+   * this value as a reply to its latest round.
    */
   private static final long LATEST_ROUND = Long.MAX_VALUE;
 

@@ -209,8 +209,8 @@ public final class SimulatedClient {
 
   /**
    * Sends a query with session consistency, without waiting for the reply. The result must reflect
-   * at least the writes and session reads of this client that had completed before this call.
-   * Otherwise the run fails.
+   * at least the writes and session reads of this client that had completed before this call. The
+   * run fails if the simulation detects an older result.
    */
   public <R> Request<R> readInSession(Query<R> query) {
     var request = new Request<R>(query, node, sessionReads.called(node.peer(), query));

@@ -21,11 +21,11 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The in-memory snapshot storage of a simulated {@link Disk} or a {@link ProbedPeer}.
+ * The in-memory snapshot storage of a simulated disk or a {@link ProbedPeer}.
  *
  * <p>A committed (completely stored) snapshot survives both a crash of the process and a power
  * loss. A snapshot that has been partly received from the leader survives a crash, but a power loss
- * truncates it. A snapshot that the peer has only partly written itself survives neither.
+ * may truncate it. A snapshot that the peer has only partly written itself survives neither.
  */
 final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
   private final BooleanSupplier isFull;

@@ -186,8 +186,8 @@ public final class SimulatedSubscriber<T> {
   }
 
   /**
-   * Returns true if the subscriber has received all values that were published so far, has failed,
-   * or has crashed.
+   * Returns true if the subscriber's {@link #position} has reached the last value that was
+   * published so far, or if the subscriber has failed or crashed.
    */
   boolean isSettled() {
     return !node.isAlive()

@@ -204,7 +204,8 @@ public final class Simulation {
   /**
    * Runs the test on a new simulated cluster. Afterward, the simulation clears the faults of the
    * network and the disks, and checks that the peers recover and reach the same state. If the group
-   * has permanently lost its quorum, the simulation checks instead that no peer becomes leader.
+   * has permanently lost its quorum, the simulation checks instead that the group ends up without a
+   * leader.
    *
    * @throws AssertionError if the test or one of the simulation's checks fails
    */

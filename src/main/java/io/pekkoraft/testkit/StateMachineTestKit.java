@@ -48,8 +48,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  * <p>The kit applies commands by the same rules as a peer, so it serializes each command and
  * rejects the same effects that a peer would reject. It also checks that the state and each
  * command, query, result and {@linkplain Effect#published() value published to subscribers} can be
- * serialized and deserialized. If a Jackson serializer is used, the kit compares the copy with the
- * original. Time passes only when the test calls {@link #advance}. This class is not thread-safe.
+ * serialized and deserialized. If a Jackson serializer is used, the kit normally also compares the
+ * copy with the original. Time passes only when the test calls {@link #advance}. This class is not
+ * thread-safe.
  *
  * <pre>{@code
  * var kit = StateMachineTestKit.create(system, new Seats());
@@ -332,7 +333,8 @@ public final class StateMachineTestKit<State> {
 
   /**
    * Serializes a value and returns its bytes. Fails the test if the value cannot be serialized and
-   * deserialized, or if a Jackson serializer reads it back as a different value.
+   * deserialized, or if a comparison finds that a Jackson serializer has read it back as a
+   * different value.
    */
   private Bytes encodeChecked(Object value, Function<Object, Bytes> encoder) {
     Bytes bytes = null;

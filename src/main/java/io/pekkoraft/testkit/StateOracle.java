@@ -21,10 +21,11 @@ import java.util.function.Consumer;
  * run and fail it when a rule is violated. For example, it detects a command handler that stores
  * the system time in the state.
  *
- * <p>The oracle keeps the state of the first peer that reaches a log index, and compares the states
- * of the other peers with that state. The kept states are {@linkplain SnapshotFormat#freeze frozen}
- * copies, that is, copies that later commands do not change. The oracle keeps them for the whole
- * run, and never calls {@link SnapshotFormat#release} for them.
+ * <p>For each log index at which it compares states, the oracle keeps the state of the first peer
+ * that reports its state at that index, and compares the states of the other peers with that state.
+ * The kept states are {@linkplain SnapshotFormat#freeze frozen} copies, that is, copies that later
+ * commands do not change. The oracle keeps them for the whole run, and never calls {@link
+ * SnapshotFormat#release} for them.
  */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;
@@ -54,8 +55,8 @@ final class StateOracle {
    * Creates an oracle that reports violations to {@code onViolation}.
    *
    * @param afterEachCommand true to compare the states after each command, so that the error can
-   *     name the first command after which they differ. If false, the states are compared only at
-   *     every 16th log index and at the end of the run
+   *     name the first command after which they differ. If false, the states are compared only
+   *     after commands whose log index is a multiple of 16, and at the end of the run
    */
   StateOracle(boolean afterEachCommand, Consumer<AssertionError> onViolation) {
     this.afterEachCommand = afterEachCommand;
@@ -224,8 +225,8 @@ final class StateOracle {
   /**
    * Returns true if the two states are equal. Not every state implements {@code equals}, so states
    * with the same {@linkplain SnapshotFormat#digest digest} also count as equal. If there is no
-   * digest, the serialized bytes are compared instead. If a state cannot be serialized, this method
-   * reports that violation and returns true.
+   * digest, the serialized bytes are compared instead. If this method fails to compute a digest or
+   * to serialize a state, it reports the failure as a violation and returns true.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {

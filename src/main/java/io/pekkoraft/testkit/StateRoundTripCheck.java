@@ -10,9 +10,10 @@ import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
  * with the original. The test kit and the simulator run this check as the state changes, so that a
  * test finds a serialization bug even if it never takes a snapshot.
  *
- * <p>A state smaller than 4 KiB is checked after every change. For a larger state, one change is
- * skipped for every 4 KiB of its serialized size, so that a long test does not take quadratic time.
- * For example, after a state of 40 KiB has been checked, the next 10 changes are not checked.
+ * <p>A state that stays smaller than 4 KiB is checked after every change. After a larger state has
+ * been checked, one change is skipped for every 4 KiB of its serialized size, so that a long test
+ * does not take quadratic time. For example, after a state of 40 KiB has been checked, the next 10
+ * changes are not checked.
  */
 final class StateRoundTripCheck {
   private static final int BYTES_PER_SKIPPED_CHANGE = 4096;
@@ -21,7 +22,7 @@ final class StateRoundTripCheck {
 
   /**
    * Checks the state after a command has changed it, unless this change is skipped because the
-   * state is large.
+   * state was large at the last check.
    *
    * @throws AssertionError if the state is checked and does not survive serialization
    */

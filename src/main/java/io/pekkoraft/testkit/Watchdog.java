@@ -26,7 +26,7 @@ import org.apache.pekko.annotation.InternalApi;
  *
  * <p>The simulation runs on the caller's thread rather than on a new thread that could be abandoned
  * if it hangs. The numbers that {@code ThreadLocalRandom} produces depend on the id of the thread,
- * so two runs with the same seed would differ if each had its own thread.
+ * so two runs with the same seed could differ if each had its own thread.
  *
  * <p>This class is not part of the public API. It is public because the library's own tests use it
  * from other packages and class loaders.
@@ -107,9 +107,10 @@ public final class Watchdog {
   }
 
   /**
-   * Runs a simulation on the current thread, and throws a {@link Hang} if any single step, such as
-   * one run of an actor's mailbox, takes longer than the step limit. The system property {@code
-   * sim.timeout-seconds} sets that limit, and the default is 120 seconds.
+   * Runs a simulation on the current thread, and throws a {@link Hang} if the thread computes or is
+   * blocked for too long without starting a new step. A step is, for example, one run of an actor's
+   * mailbox. The system property {@code sim.timeout-seconds} sets this time limit (the step limit),
+   * and the default is 120 seconds.
    *
    * @param steps returns the number of steps that the simulation has executed so far
    */
@@ -120,9 +121,10 @@ public final class Watchdog {
   }
 
   /**
-   * Runs a test with one seed, and throws a {@link Hang} if the whole run exceeds three times the
-   * step limit of {@link #runSteps}. Unlike that method, this method also works for a simulation
-   * that does not count steps, and it detects a simulation that advances its virtual time forever.
+   * Runs a test with one seed, and throws a {@link Hang} if the total time during which the thread
+   * computes or is blocked reaches three times the step limit of {@link #runSteps}. Unlike that
+   * method, this method also works for a simulation that does not count steps, and it detects a
+   * simulation that advances its virtual time forever.
    */
   public static <T, E extends Throwable> T runSeed(String subject, Body<T, E> body) throws E {
     return run(subject, stepLimit().multipliedBy(3), body);

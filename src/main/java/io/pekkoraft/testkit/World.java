@@ -62,9 +62,9 @@ final class World {
   }
 
   /**
-   * Returns a new random number generator that is derived from the seed. Each component uses its
-   * own generator, so that an additional draw by one component does not change the numbers that
-   * other components receive.
+   * Returns a new random number generator that is derived from the seed. If a component has its own
+   * generator, an additional draw by that component does not change the numbers that other
+   * components receive.
    */
   SplittableRandom random() {
     return seeds.split();
@@ -201,9 +201,9 @@ final class World {
     }
 
     /**
-     * Runs the action of a periodic timer, and schedules the next repetition. The timer uses a
-     * fixed delay rather than a fixed rate, so it does not make up for the repetitions that it
-     * missed while its node was paused.
+     * Runs the action of a periodic timer, and schedules the next repetition unless the timer has
+     * been canceled. The timer uses a fixed delay rather than a fixed rate, so it does not make up
+     * for the repetitions that it missed while its node was paused.
      */
     private void repeat() {
       action.run();

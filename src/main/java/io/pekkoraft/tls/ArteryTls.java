@@ -6,9 +6,9 @@ import io.pekkoraft.internal.core.transport.tls.TlsSettings;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Enables mutual TLS between nodes if certificates are configured in {@code pekko-raft.tls}. Use
- * this class in a program that must run both with and without certificates, and therefore cannot
- * have a fixed {@code include "pekko-raft-tls"} in its configuration.
+ * Enables mutual TLS between nodes according to the settings in {@code pekko-raft.tls}. Use this
+ * class in a program that must run both with and without certificates, and therefore cannot have a
+ * fixed {@code include "pekko-raft-tls"} in its configuration.
  *
  * <pre>{@code
  * var system = ActorSystem.create(guardian, "shop", ArteryTls.configure(ConfigFactory.load()));
@@ -24,8 +24,8 @@ public final class ArteryTls {
    * configuration unchanged. To enable TLS, this method adds the settings of {@code
    * pekko-raft-tls.conf}, which take precedence over {@code config}.
    *
-   * @throws IllegalArgumentException if the section {@code pekko-raft.tls} is invalid, or specifies
-   *     an invalid file
+   * @throws IllegalArgumentException if {@code pekko-raft.tls} specifies only some of the files, if
+   *     a file cannot be read, or if TLS is to be enabled and the content of a file is invalid
    */
   public static Config configure(Config config) {
     var tls = TlsSettings.of(config).filter(TlsSettings::betweenNodes);

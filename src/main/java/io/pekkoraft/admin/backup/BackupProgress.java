@@ -12,7 +12,7 @@ public interface BackupProgress {
 
   /**
    * The completed fraction of the operation, from 0 to 1. While a backup is being created, the
-   * fraction is an estimate: the bytes written so far, divided by the expected size of the backup.
+   * fraction is an estimate, based on the bytes written so far and the expected size of the backup.
    */
   double fraction();
 }

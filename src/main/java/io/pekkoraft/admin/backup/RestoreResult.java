@@ -57,8 +57,8 @@ public interface RestoreResult {
 
   /**
    * The names of the machine groups (Raft groups that {@code ClusterRaft} runs) that existed, but
-   * could not be restored because the archive has no snapshot of them. {@code ClusterRaft.init}
-   * creates these groups again, without data.
+   * could not be restored because the archive has no usable snapshot of them. {@code
+   * ClusterRaft.init} creates these groups again, without data.
    */
   List<String> missingMachineGroups();
 }

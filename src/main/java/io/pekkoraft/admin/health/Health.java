@@ -69,7 +69,7 @@ public class Health implements Extension {
 
   /**
    * Runs the readiness check, which determines whether the node should receive requests. The node
-   * is ready if all of the following are true:
+   * is normally ready if all of the following are true:
    *
    * <ul>
    *   <li>The embedded journal, in which the peers store their Raft logs, is open.
@@ -87,7 +87,7 @@ public class Health implements Extension {
    * <p>A node with a new, empty data directory ({@code pekko-raft.data-dir}) may replace a node
    * whose replicas were lost. Some groups then lack a replica, and stopping another node could cost
    * them their quorum. A rolling restart stops the next node as soon as the new node is ready, so
-   * the new node becomes ready only when another node could safely be stopped.
+   * the new node normally becomes ready only when another node could safely be stopped.
    */
   public CompletionStage<HealthReport> ready() {
     return run(Check.READY);
@@ -113,8 +113,9 @@ public class Health implements Extension {
   /**
    * Asks the peers on this node for their problems. The result omits a group that runs one of the
    * application's state machines through {@code ClusterRaft} in two cases: while the group is being
-   * bootstrapped, and while the application has registered the state machine on too few nodes for a
-   * quorum. Including such a group would make all of its nodes fail the check at the same time.
+   * bootstrapped, and while it lacks a quorum because too few of its replicas are on reachable
+   * nodes where the application has registered the state machine. Including such a group could make
+   * all of its nodes fail the check at the same time.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
@@ -146,8 +147,8 @@ public class Health implements Extension {
   }
 
   /**
-   * Returns true if the peer is currently not a voter, and its replica is being moved to or from
-   * this node or has already been moved away.
+   * Returns true if the peer does not currently report that it is a voter, and its replica is being
+   * moved to or from this node or has already been moved away.
    */
   private boolean isInTransit(Explanation peer) {
     return peer.status().filter(RaftStatus::isVoter).isEmpty()
@@ -155,8 +156,9 @@ public class Health implements Extension {
   }
 
   /**
-   * Returns true if the peer cannot reach a quorum, and a separate {@linkplain #require condition}
-   * is responsible for that problem. The checks then ignore the peer.
+   * Returns true if the peer's {@linkplain #cause main problem} is that it has no leader and cannot
+   * reach a quorum, and a separate {@linkplain #require condition} is responsible for that problem.
+   * The readiness and startup checks then ignore the peer.
    *
    * <p>The library adds this condition ({@code QuorumCondition}) for the groups whose replicas it
    * places on nodes automatically, such as those of the event store. The condition decides whether

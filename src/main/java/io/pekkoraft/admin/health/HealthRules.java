@@ -27,7 +27,7 @@ final class HealthRules {
    * such problem. Only the peer's first problem that fails the readiness check counts, because
    * later problems may be its effects. For example, a peer that has lost data may also have no
    * leader. Lost data fails only the readiness check, but a missing leader also fails the startup
-   * check. Reporting the missing leader would therefore make Kubernetes restart the node, which
+   * check. Reporting the missing leader could therefore make Kubernetes restart the node, which
    * would not help that peer.
    *
    * @param reachesQuorum tests whether the node can reach a quorum of the peer's group. If it

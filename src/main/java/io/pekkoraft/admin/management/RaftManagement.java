@@ -38,9 +38,10 @@ public final class RaftManagement {
    * @param port the port to listen on, or 0 for any free port
    * @return a stage that completes with the server binding, or fails if the server cannot listen on
    *     the address
-   * @throws IllegalArgumentException if a setting is invalid, or if other machines can reach {@code
-   *     host} and no admin token (the secret that admin requests must present) is configured in
-   *     {@code pekko-raft.http}
+   * @throws IllegalArgumentException if a setting is invalid, or if {@code host} is not a loopback
+   *     address and no admin token (the secret that admin requests must present) is configured in
+   *     {@code pekko-raft.http}. The token is required because other machines may be able to reach
+   *     such an address
    */
   public static CompletionStage<ServerBinding> bind(ActorSystem<?> system, String host, int port) {
     return bind(system, host, port, Console.redirectFromRoot(), NodeRoutes.MAX_BODY_BYTES);
@@ -49,8 +50,8 @@ public final class RaftManagement {
   /**
    * Starts an HTTP server like {@link #bind(ActorSystem, String, int)} that also serves routes of
    * the application. The application's routes are tried first, and the admin token does not protect
-   * them. The server reads each request body into memory, and sends errors as problem documents
-   * (RFC 9457).
+   * them. The server normally reads each request body into memory, and sends errors as problem
+   * documents (RFC 9457).
    *
    * @param maxBodyBytes the maximum size of a request body. A request with a larger body is
    *     rejected with status 413. The route {@code /raft/archive/undelete} has its own limit

@@ -63,8 +63,8 @@ public final class ClusterRaft implements Extension {
    * {@link io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting
    * for.
    *
-   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names that
-   *     consist of {@code events-} and a number, and names that begin with {@code raft-}, are
+   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. The names
+   *     {@code events-0}, {@code events-1} and so on, and names that begin with {@code raft-}, are
    *     reserved
    * @param machine creates the state machine for a replica
    * @return the group. Because the library manages the group's members, the returned object rejects

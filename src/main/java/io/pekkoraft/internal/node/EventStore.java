@@ -45,8 +45,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * that validates requests and proposes their writes to the group.
  *
  * <p>{@link Node} creates this object after the {@link ClusterNode} and before the Raft peers
- * start, so that the writers are notified of every election. The services that need running peers
- * are in {@link StoreMaintenance}. Thread-safe.
+ * start, so that the writers do not miss an election that a local peer wins. The services that need
+ * running peers are in {@link StoreMaintenance}. Thread-safe.
  */
 public final class EventStore {
   private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
@@ -58,7 +58,7 @@ public final class EventStore {
   /**
    * The databases of this node's replicas. This field and {@link #scrub}, the background check for
    * corruption, are empty on a node without a data directory. Such a node stores no replicas and
-   * only sends requests to other nodes.
+   * sends its requests to other nodes.
    */
   private final Optional<NodeStore> replicas;
 
@@ -75,8 +75,8 @@ public final class EventStore {
    *
    * @param archive the settings of the archive (the cluster's continuous backup), or empty if the
    *     archive is off
-   * @param maxDeletionHold the maximum time for which deleted events are retained for projections
-   *     that have not read them yet
+   * @param maxDeletionHold the normal limit on the time for which deleted events are retained for
+   *     projections that have not read them yet
    */
   record Settings(
       int groups,
@@ -144,8 +144,8 @@ public final class EventStore {
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 3. Start the services that a starting peer needs: the copying of a replica from another node,
-    // and the DurableWriteGate. That gate makes this node reject writes while the cluster is closed
-    // for writes. A cluster is closed so that another cluster can replace it.
+    // and the DurableWriteGate. That gate can make this node reject writes, for example after an
+    // operator has closed the cluster so that another cluster can replace it.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
@@ -168,10 +168,10 @@ public final class EventStore {
    *
    * <p>The clock derives the offsets of writes (their positions in the order of all writes to the
    * event store) from the current time. After the cluster has run with clocks that were ahead, the
-   * highest known offset is far ahead of the current time. The clock then adds about that distance
-   * to the time, as a <em>bias</em>, so that offsets still advance with the time. All nodes must
-   * use the same bias. Otherwise, a write on a node with a smaller bias could get a lower offset
-   * than the write on another node that caused it.
+   * highest known offset can be far ahead of the current time. The clock then adds about that
+   * distance to the time, as a <em>bias</em>, so that offsets still advance with the time. All
+   * nodes must use the same bias. Otherwise, a write on a node with a smaller bias could get a
+   * lower offset than the write on another node that caused it.
    *
    * <p>On an idle node, the highest known offset would stand still while the time catches up. The
    * bias would therefore shrink, at different moments on different nodes. The periodic call
@@ -189,8 +189,8 @@ public final class EventStore {
 
   /**
    * Returns a readiness problem if the scrub has found corruption in this node's write-ahead log.
-   * If there are no other replicas, no problem is reported, because this node can still serve
-   * requests and no other node could take over.
+   * If the event groups are meant to have only one replica, no problem is reported, because this
+   * node can still serve requests and no other node could take over.
    */
   private List<Problem> walProblems() {
     return ScrubStatus.get(system)

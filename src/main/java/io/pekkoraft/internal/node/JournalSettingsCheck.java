@@ -9,9 +9,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks at startup whether a node that runs without the replicated journal (the library's Pekko
- * Persistence plugin) has settings that apply only to that journal. Such a node is meant to run
- * machine groups (Raft groups with the application's own state machines), and would ignore these
- * settings.
+ * Persistence plugin) has certain settings that apply only to that journal. Such a node is meant to
+ * run machine groups (Raft groups with the application's own state machines), and would ignore
+ * these settings.
  *
  * <p>Most of the settings only cause a warning. A configured archive (the continuous backup of the
  * replicated journal) fails the start, because the operator would otherwise believe that the

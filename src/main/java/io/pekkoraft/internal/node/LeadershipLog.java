@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * An actor that logs in which event groups (the Raft groups of the event store) this node has
  * become the leader or has stepped down. It writes one line for all changes within {@link
- * #INTERVAL}, because the failure of a single node changes the leaders of many groups.
+ * #INTERVAL}, because the failure of a single node can change the leaders of many groups.
  */
 final class LeadershipLog {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipLog.class);

@@ -145,7 +145,9 @@ public final class Node implements Extension {
     }
   }
 
-  /** Returns the node of an actor system, or empty if the node has not been created. */
+  /**
+   * Returns the node of an actor system, or empty if no attempt has been made to create the node.
+   */
   public static Optional<Node> find(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }

@@ -32,7 +32,7 @@ public final class NodeEnvironment extends Setup {
    * @param replica creates the state machine of an event group (a Raft group of the event store)
    * @param maxReaderBytes an upper limit on the bytes that the node's persistence queries read
    *     ahead. The node's {@code MemoryBudget} also limits these bytes, and the lower limit applies
-   * @param isReal false in a simulation. The node then skips the checks and services that need a
+   * @param isReal false in a simulation. The node then skips some checks and services that need a
    *     real Pekko Cluster, RocksDB or a real file system
    */
   public NodeEnvironment(

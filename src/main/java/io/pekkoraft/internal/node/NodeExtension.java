@@ -17,9 +17,9 @@ import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
  * Starts the {@link Node}, which runs this library's services, when the actor system starts.
- * Whether a node is needed depends on which of the library's configuration files the application
- * includes (see {@link IncludedConfigs}). {@code reference.conf} lists this class as a library
- * extension, so every actor system loads it.
+ * Whether a node is needed depends mainly on which of the library's configuration files the
+ * application includes (see {@link IncludedConfigs}). {@code reference.conf} lists this class as a
+ * library extension, so every actor system normally loads it.
  *
  * <p>Starting the node on first use would not be enough. A node must run its replicas (the members
  * of Raft groups that the library has placed on it) even if no persistent actor runs on it. In
@@ -58,14 +58,14 @@ public final class NodeExtension extends ExtensionId<Extension> {
   }
 
   /**
-   * Returns true if the actor system needs a node. A test that uses Pekko's in-memory persistence
-   * plugins normally needs no node, because these plugins replace the replicated journal (this
-   * library's Pekko Persistence plugin).
+   * Returns true if a node must start with the actor system. A test that uses Pekko's persistence
+   * plugins for tests (see {@link TestPlugins}) normally needs no node, because these plugins
+   * replace the replicated journal (this library's Pekko Persistence plugin).
    *
    * <p>The exception is a node that is configured without the replicated journal. Such a node
-   * exists to run the application's own Raft state machines, which the in-memory plugins do not
-   * replace. It therefore starts even in such a test, provided that it is configured to use a
-   * temporary data directory (the directory in which a node stores its data).
+   * exists to run the application's own Raft state machines, which the test plugins do not replace.
+   * It therefore starts even in such a test, provided that it is configured to use a temporary data
+   * directory (the directory in which a node stores its data).
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -7,7 +7,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Starts the {@link Node}, and connects the Pekko Persistence plugins to its event store, which
  * holds the replicated events, snapshots and durable states. {@link NodeExtension} uses this class
- * if the application includes the {@code pekko-raft-persistence} configuration.
+ * when it starts the node of an application that includes the {@code pekko-raft-persistence}
+ * configuration.
  */
 final class PluginStart {
   private PluginStart() {}

@@ -23,10 +23,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * accidentally deleting entities that the application still uses.
  *
  * <p>The guard makes two checks on each entity that is to be deleted: no node may run a Cluster
- * Sharding region for the entity's type, and the entity must not have been written in the last
- * hour. Neither check is sufficient alone. A sharded type may be idle for days, and a persistent
- * actor may run without Cluster Sharding, or in a region whose type name differs from the type in
- * its persistence id. Thread-safe.
+ * Sharding region for the entity's type, and the entity must not have data that was written in the
+ * last hour. Neither check is sufficient alone. A sharded type may be idle for days, and a
+ * persistent actor may run without Cluster Sharding, or in a region whose type name differs from
+ * the type in its persistence id. Thread-safe.
  */
 public final class RemovalGuard {
   private static final Duration MIN_IDLE = Duration.ofHours(1);

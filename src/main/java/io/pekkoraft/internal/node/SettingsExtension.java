@@ -12,10 +12,11 @@ import org.apache.pekko.actor.Extension;
 
 /**
  * Validates the configuration when an actor system starts. The start fails if the configuration has
- * unknown settings of this library, if Typesafe Config has silently ignored an {@code include} of
- * one of this library's files (see {@link IgnoredIncludes}), or if {@link SupportedStack} rejects
- * the Pekko or Scala version. In a cluster, this extension also runs {@link RejoinGuard}, which
- * prevents a restarted node from forming a second Pekko Cluster.
+ * unknown settings of this library, if {@link IgnoredIncludes} finds that Typesafe Config has
+ * silently ignored an {@code include} of one of this library's files, or if {@link SupportedStack}
+ * rejects the Pekko or Scala version. With the library's cluster configuration, this extension also
+ * runs {@link RejoinGuard}, which normally prevents a restarted node from forming a second Pekko
+ * Cluster.
  *
  * <p>{@code reference.conf} lists this extension before all others, so that the checks run before
  * another extension creates a file.

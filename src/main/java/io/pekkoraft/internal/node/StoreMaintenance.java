@@ -17,11 +17,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Creates and holds the services of an {@link EventStore} that need running Raft peers, and that
- * {@link Node} therefore starts last. These services are the access to the store's groups for
- * backups, the archive (the cluster's continuous backup), erasure (the physical removal of deleted
- * data from the files), the cleanup of outvoted files (the old files of a replica whose data
- * differed from the majority of its group), and the monitoring of projections. Thread-safe.
+ * Creates and holds those services of an {@link EventStore} that {@link Node} starts after it has
+ * started the Raft peers. These services are the access to the store's groups for backups, the
+ * archive (the cluster's continuous backup), erasure (the physical removal of deleted data from the
+ * files), the cleanup of outvoted files (the old files of a replica whose data differed from the
+ * majority of its group), and the monitoring of projections. Thread-safe.
  */
 public final class StoreMaintenance {
   private final EventGroups eventGroups;

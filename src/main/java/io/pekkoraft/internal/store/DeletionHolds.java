@@ -9,7 +9,8 @@ import java.util.function.Predicate;
  * read them. A retained event is no longer visible to its entity, but its keys normally stay in the
  * database until every projection that needs the event has processed it, or until the deletion has
  * reached a maximum age. The code calls such events <em>held back</em>. Both the deleting write and
- * the sweep (the background removal of the remaining keys) check each event with {@link #keeps}.
+ * the sweep (the background removal of the remaining keys) use {@link #keeps} to check whether an
+ * event must be retained.
  *
  * <p>A deletion is identified by the offset of the write that performed it. An offset is the
  * position of a write in the order of all writes to the event store. For example, suppose that
@@ -21,7 +22,7 @@ import java.util.function.Predicate;
  *     tag) that it reads
  * @param knownTo the offset up to which {@code holds} is valid: the projections' positions were
  *     read after all deletions up to this offset. A later deletion may affect a projection that has
- *     started since, so its events are retained
+ *     started since, so its events are retained unless {@code expiredTo} covers the deletion
  * @param expiredTo the offset up to which deletions no longer wait for projections, for example
  *     because they have reached the maximum age
  */

@@ -9,9 +9,9 @@ package io.pekkoraft.internal.store;
  * <p>Some operations, such as the operator commands {@code delete-entity} and {@code erase}, delete
  * a whole entity in such a way that projections which start later do not need its events (see
  * {@link EventRequest.DeleteEntity#isRemoval}). The mark for such events also has the offset of the
- * deletion, {@code removedAt}. A projection that started from scratch after the deletion ignores
- * the mark. A projection that continues the work of an earlier projection cannot ignore the mark,
- * because some events of the entity may already have been processed.
+ * deletion, {@code removedAt}. A projection that started from scratch after the deletion normally
+ * ignores the mark. A projection that continues the work of an earlier projection cannot ignore the
+ * mark, because some events of the entity may already have been processed.
  *
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
  *     queries for one tag or one entity type
@@ -21,10 +21,10 @@ package io.pekkoraft.internal.store;
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
   /**
-   * The offset that is recorded if the real offset of the deleted events is unknown, because they
-   * were deleted in another journal before its data was copied to the event store. It is the lowest
-   * possible offset, so only a projection that reads from the beginning counts as having missed
-   * these events.
+   * The offset that is recorded if the real offset of the deleted events is unknown, for example
+   * because they were deleted in another journal before its data was copied to the event store. It
+   * is the lowest possible offset, so only a projection that reads from the beginning counts as
+   * having missed these events.
    */
   public static final long UNKNOWN_OFFSET = 1;
 

@@ -15,8 +15,8 @@ import java.util.Optional;
  * Feed} is the sequence of entries that one query reads, such as the events with one tag or the
  * changes of durable states.
  *
- * @param version an opaque value that changes whenever the entity gets a new event, a different
- *     newest snapshot or a new durable state, or is repaired
+ * @param version an opaque value that normally changes when the entity gets a new event, a
+ *     different newest snapshot or a new durable state, or is repaired
  * @param erasedAt the sequence number of the last deletion of the whole entity, or 0. Such a
  *     deletion takes a sequence number of its own, as an event does; see {@link EventPage#erasedAt}
  * @param firstEvent the sequence number of the first event that is not deleted, or the highest
@@ -27,8 +27,8 @@ import java.util.Optional;
  * @param replacedAt the offset at which the payload of an event was last replaced, or 0
  * @param repairedAt the offset of the entity's last repair that has made earlier reads outdated, or
  *     0. The sequence numbers of a deleted entity can be reset to start at 1 again, which also
- *     counts as such a repair. Some requests, such as saving a snapshot, are rejected if their
- *     sender read the entity before that repair; see {@link EventRequest.Fenced}
+ *     counts as such a repair. Some requests, such as saving a snapshot, are normally rejected if
+ *     their sender read the entity before that repair; see {@link EventRequest.Fenced}
  * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
  *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
  *     EventRequest.Inspect#events}), and the durable state or the record of its deletion

@@ -63,8 +63,8 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Returns the maximum time in milliseconds for which the writer may delay its reply. The client
-   * adds this time to the timeout of each attempt to send the request. The default is 0, which also
+   * Returns the time in milliseconds that the client adds to the timeout of each attempt to send
+   * the request, because the writer may delay its reply for that long. The default is 0, which also
    * suits a {@link Watch}, because the writer holds a watch for less than the usual timeout of an
    * attempt.
    */
@@ -81,8 +81,8 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Returns true if this request adds data, and is therefore rejected while the disk is nearly
-   * full. Deletions are still accepted, because they free space.
+   * Returns true if this request is rejected while the disk is nearly full, because it adds data
+   * such as events. Deletions are still accepted, because they free space.
    */
   default boolean addsData() {
     return false;
@@ -165,9 +165,10 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * A change that fails with a {@link SequenceConflict} if the entity was repaired, or its sequence
-   * numbers were reset, after the sender read the entity. For example, this check prevents an actor
-   * that recovered before an event was replaced from saving a snapshot of its outdated state.
+   * A change that normally fails with a {@link SequenceConflict} if the entity was repaired, or its
+   * sequence numbers were reset, after the sender read the entity. For example, this check prevents
+   * an actor that recovered before an event was replaced from saving a snapshot of its outdated
+   * state.
    */
   sealed interface Fenced<R> extends EntityRequest<R> {
     /**
@@ -576,13 +577,13 @@ public sealed interface EventRequest<R> {
   /**
    * Resets the sequence numbers of an entity whose events are all deleted, or the revision of a
    * deleted durable state, so that numbering starts at 1 again. The request never deletes live
-   * data: if an event or a state has been written in the meantime, it fails with a {@link
-   * SequenceConflict}.
+   * data: it fails with a {@link SequenceConflict} if it would reset the number of an event or a
+   * state that has been written in the meantime.
    *
-   * @param sequenceNr the highest sequence number that the entity must have, or 0 to leave the
-   *     sequence numbers unchanged
-   * @param revision the revision that the deleted state must have, or 0 to leave the revision
-   *     unchanged
+   * @param sequenceNr the highest sequence number that the entity is expected to have, or 0 to
+   *     leave the sequence numbers unchanged
+   * @param revision the revision that the deleted state is expected to have, or 0 to leave the
+   *     revision unchanged
    */
   record ResetNumbers(String persistenceId, long sequenceNr, long revision, long repairedAt)
       implements Fenced<Done>, Housekeeping<Done> {
@@ -599,9 +600,10 @@ public sealed interface EventRequest<R> {
   /**
    * Reads a summary of what an entity has stored, without payloads.
    *
-   * @param events the range of events to examine. For each topic, the result reports the
-   *     {@linkplain EntityInventory#lastOffsets highest offset} among these events. If the events
-   *     exceed a size limit, the oldest are not examined (see {@link EntityInventory#unreadTo})
+   * @param events the range of events to examine. For each topic (such as a tag) that occurs in
+   *     these events, the result reports the {@linkplain EntityInventory#lastOffsets highest
+   *     offset} among the events with that topic. If the events exceed a size limit, the oldest are
+   *     not examined (see {@link EntityInventory#unreadTo})
    */
   record Inspect(String persistenceId, SequenceRange events)
       implements EntityRead<EntityInventory> {
@@ -714,7 +716,7 @@ public sealed interface EventRequest<R> {
   /**
    * Removes keys that an earlier deletion has hidden from readers but left in the database. The
    * writer submits this request by itself after deletions, and a client can send it too. The
-   * request retains the keys of deleted events that projections still need (see {@link
+   * request normally retains the keys of deleted events that projections still need (see {@link
    * DeletionHolds}), so a client that waits until all keys are gone must send the request
    * repeatedly.
    *
@@ -750,8 +752,9 @@ public sealed interface EventRequest<R> {
    *
    * <p>The state's revision must directly follow the stored revision. If no revision is stored, it
    * must be 1, but a migration may start at a higher revision. A state may also reuse the revision
-   * of a tombstone that the same actor system has written. This is needed because Pekko 1.7 reuses
-   * the revision of a deletion if the actor's next command was stashed.
+   * of a tombstone that was written through the same instance of the durable state plugin. This is
+   * needed because Pekko 1.7 reuses the revision of a deletion if the actor's next command was
+   * stashed.
    *
    * @param importedOffset for a migration, the offset that the state had in the other store, as in
    *     {@link Append}, and otherwise 0
@@ -840,18 +843,18 @@ public sealed interface EventRequest<R> {
    * All times are in microseconds since 1970.
    *
    * <p>The true time of a write is unknown if the clocks were wrong when it was made. If the group
-   * detects such a write, it treats the write as if it had been made at the latest possible time,
-   * which is the next time at which the whole cluster started or its clocks jumped. See {@code
-   * TimeSearch} for details.
+   * detects such a write, it normally treats the write as if it had been made at the latest
+   * possible time, which is the next time at which the whole cluster started or its clocks jumped.
+   * See {@code TimeSearch} for details.
    *
    * @param slice any slice of the group
    * @param presentMicros the current time on the sender's node. Shortly after a jump of the clocks,
    *     this is the later of the time with the jump and the time without it. If the time of a write
    *     is well beyond this value, the group may conclude that the clocks were wrong when the write
    *     was made
-   * @param baselineStart the most recent time at which the whole cluster started or its clocks
-   *     jumped ({@link ClusterClock.Moment#baselineStart}). The group stores such times only along
-   *     with its writes, so it may not know the most recent one
+   * @param baselineStart normally the most recent time at which the whole cluster started or its
+   *     clocks jumped ({@link ClusterClock.Moment#baselineStart}). The group stores such times only
+   *     along with its writes, so it may not know the most recent one
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
@@ -887,7 +890,8 @@ public sealed interface EventRequest<R> {
    * @param removedTo lets a new projection ignore the entities that were deleted before it started.
    *     The value is the store's last offset when the projection started to read the feed, or 0 to
    *     ignore no entity. If a {@link DeleteEntity} with {@code isRemoval} deleted an entity at or
-   *     before this offset, the page omits the entity's events, and does not report them as a gap
+   *     before this offset, the page omits the events that were deleted by that {@code
+   *     DeleteEntity}, and does not report them as a gap
    */
   record Fetch(
       int slice,

@@ -12,11 +12,12 @@ import java.util.Optional;
  * @param readTo the offset up to which the feed has been read, and after which the next page
  *     starts. The group has no entry of the feed between the end of {@code entries} and this offset
  * @param end the offset of the group's last write at the time when the page was read
- * @param nextBytes the size of the next entry if that entry did not fit into the page, and
- *     otherwise 0
- * @param hasGap true if an event of the feed after the start of this page may have been deleted and
- *     physically removed, so that the reader would miss it. The event may belong to this page or to
- *     a later page. The flag is always false unless the reader is a projection
+ * @param nextBytes the size of the next entry if the page ends because that entry has too many
+ *     bytes to fit, and otherwise 0
+ * @param hasGap true if an event that the reader needs may have been deleted and physically
+ *     removed, so that the reader would miss it. Only events of the feed after the start of this
+ *     page count. The event may belong to this page or to a later page. The flag is always false
+ *     unless the reader is a projection
  */
 public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes, boolean hasGap) {
   /**

@@ -14,14 +14,15 @@ import java.util.Optional;
  * persistence id. Projections are the only users of these requests. The requests are nevertheless
  * part of the store, because they read only the store's own data.
  *
- * <p>A deletion hides events at once. The store <em>sweeps</em> them (drops their keys from the
- * database) in the same write or later in the background. If events are swept before a projection
- * has read them, the projection has a <em>gap</em>.
+ * <p>A deletion hides events from ordinary readers (as opposed to projections) at once. The store
+ * <em>sweeps</em> them (drops their keys from the database) in the same write or later in the
+ * background. If events are swept before a projection has read them, the projection has a
+ * <em>gap</em>.
  *
  * <p>A <em>removal</em> is one kind of deletion. It deletes a whole entity, as the operator
  * commands {@code delete-entity} and {@code erase} do, and has an offset like any other write. A
- * projection that starts from scratch after a removal ignores the entity, so the entity's swept
- * events are not a gap for that projection.
+ * projection that starts from scratch after a removal ignores the entity, so the events that the
+ * removal has deleted are not a gap for that projection.
  */
 public final class FeedRequests {
   private FeedRequests() {}
@@ -44,12 +45,12 @@ public final class FeedRequests {
   /**
    * A request that asks whether any entity that was removed within a range of offsets had events
    * with the tag {@code tag}, and also events with at least one of {@code otherTags}. If the group
-   * cannot determine this with a limited number of reads, the answer is true.
+   * cannot rule this out with a limited number of reads, the answer is true.
    *
-   * <p>A projection asks this if it starts to read {@code tag} later than {@code otherTags},
+   * <p>A projection asks this if it starts to read {@code tag} later than one of {@code otherTags},
    * because it decides separately for each tag which removed entities to ignore. Suppose that an
    * entity was removed between the two starts. The projection then receives the entity's events for
-   * {@code otherTags}, but not for {@code tag}. The answer true therefore counts as a gap.
+   * that other tag, but not for {@code tag}. The answer true therefore counts as a gap.
    *
    * @param slice any slice of the group to ask
    * @param after the lower bound for the offset of the removal, exclusive
@@ -78,8 +79,8 @@ public final class FeedRequests {
   }
 
   /**
-   * A request that finds the offset and the tags of an event. They determine which feeds contain
-   * the event, and at which position.
+   * A request that finds the offset and the tags of an event. Together with the persistence id,
+   * they determine which feeds contain the event, and at which position.
    */
   public record LocateEvent(String persistenceId, long sequenceNr)
       implements GroupRead<EventPlace> {
@@ -102,7 +103,7 @@ public final class FeedRequests {
    *     group's last write, which is an upper bound for the offset that a swept event had
    * @param tags the tags of the event. The optional is empty if the event has been swept, or if its
    *     sequence number was never used
-   * @param hasSweptEvents true if the store has swept any event of the entity
+   * @param hasSweptEvents normally true if the store has swept any event of the entity
    */
   public record EventPlace(
       long highest, long offset, Optional<List<String>> tags, boolean hasSweptEvents) {}
@@ -117,12 +118,14 @@ public final class FeedRequests {
    *     instead of the event's own offset. For example, the value 100 does not cover an event at
    *     offset 80 whose entity was removed at offset 120
    * @param removedTo the offset up to which the projection ignores removals. It does not need the
-   *     events of an entity that was removed at or before this offset
+   *     events that a removal at or before this offset has deleted
    */
   public record NeededEvents(Feed feed, long after, long acceptedTo, long removedTo) {
     /**
      * The value of {@code removedTo} that ignores all removed entities. It is used for a projection
-     * that has not started yet, and will therefore start after all removals so far.
+     * that has not started to read the feed yet, and will therefore start after all removals so
+     * far. The same applies to a rebuild, in which a projection processes its input again from the
+     * beginning.
      */
     public static final long ALL_REMOVALS = Long.MAX_VALUE;
 
@@ -159,7 +162,8 @@ public final class FeedRequests {
   /**
    * A deleted event that has been swept, which means that it is no longer stored.
    *
-   * @param feed the feed that contained the event, narrowed to the event's slice
+   * @param feed the feed that contained the event or may have contained it, narrowed to the event's
+   *     slice
    * @param removedAt the offset at which the event's whole entity was removed, or 0 if the event
    *     was deleted in another way. See {@link DeletionMark#removedAt}
    */

@@ -16,7 +16,7 @@ import java.util.Optional;
  * 511 is not woken by an event in slice 700, and it can receive an event in slice 300 directly in
  * the reply.
  *
- * @param topic the hash of the feed's {@code FeedTopic}, which identifies what the feed contains
+ * @param topic the hash of the feed's {@code FeedTopic}, which describes what the feed contains
  *     regardless of its slices, such as the events with the tag {@code orders}
  * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request with which the query would read a page of new entries, or empty if the

@@ -35,8 +35,9 @@ import java.util.Optional;
  *     that its feed has changed, unless {@code updates} shows otherwise
  * @param updates one update for each subscription of the watch, in the order of the subscriptions.
  *     An update tells whether the feed has changed, and may contain what was added to the feed. The
- *     list is empty if the watch did not wait for the next write, or if the writer no longer
- *     remembers all writes after {@code after}. The queries with a subscription then use {@code
+ *     list is empty if the watch did not ask to wait for the next write. It is also empty if the
+ *     writer could not compare all writes above the offset {@code after} with the subscriptions,
+ *     because it no longer remembered some of them. The queries with a subscription then use {@code
  *     topics} to decide whether to fetch, as the other queries do
  */
 public record GroupProgress(

@@ -75,8 +75,8 @@ public final class ImportRequests {
    *     event, such a deletion uses up one sequence number
    * @param firstOffset the offset at which queries for persistence ids list this id, or 0 to use
    *     the offset of the id's next event
-   * @param exists false if the entity has been deleted as a whole, so that only its tombstone is
-   *     imported
+   * @param exists false if the id has only a tombstone, which remains after the deletion of a whole
+   *     entity
    */
   public record ImportHead(
       String persistenceId, long deletedTo, long erasedAt, long firstOffset, boolean exists)

@@ -6,8 +6,8 @@ import java.time.Duration;
 /**
  * Creates and interprets <em>offsets</em>. An offset is the position of a write in the single order
  * of all writes to the event store, across all event groups (the Raft groups that store the
- * entities). Queries deliver their results in this order, and can resume from an offset. Each write
- * has at least one offset, and each event has its own offset.
+ * entities). Queries normally deliver their results in this order, and can resume from an offset.
+ * Each write has at least one offset, and each event has its own offset.
  *
  * <p>The bit layout is part of the format on disk:
  *
@@ -65,9 +65,8 @@ public final class Offsets {
   }
 
   /**
-   * Returns the time field of an offset, in microseconds since 1970. The offset must not be an
-   * imported offset. The result is not necessarily the time of the write, because offsets may run
-   * ahead of the clock.
+   * Returns the time field of an offset that is not imported, in microseconds since 1970. The
+   * result is not necessarily the time of the write, because offsets may run ahead of the clock.
    */
   public static long microsOf(long offset) {
     return EPOCH_MICROS + (offset >> TIME_SHIFT);
@@ -75,7 +74,8 @@ public final class Offsets {
 
   /**
    * Returns the offset for the given slice in the microsecond that follows the microsecond of
-   * {@code floor}. The result is higher than {@code floor}.
+   * {@code floor}. An imported {@code floor} counts as {@link #IMPORT_LIMIT}. The result is higher
+   * than {@code floor}.
    */
   public static long next(long floor, int slice) {
     return ((Math.max(floor, IMPORT_LIMIT) >> TIME_SHIFT) + 1) << TIME_SHIFT
@@ -112,7 +112,8 @@ public final class Offsets {
    * Returns the offset of one of the parts into which an event adapter splits an event. The last
    * part has the offset of the event itself. The two bits can number only four parts, and an
    * imported offset has no such bits. The parts that cannot be numbered all share the offset {@code
-   * offset - 1}. A query that resumes from that offset repeats some parts, but does not lose any.
+   * offset - 1}. A query that resumes from that offset may repeat some parts, but does not lose
+   * any.
    *
    * @param part the index of the part, starting at 0
    */
@@ -152,9 +153,10 @@ public final class Offsets {
 
   /**
    * Returns true if a write of the given persistence id may keep this offset when a migration
-   * copies the write. Two kinds of offsets qualify: a positive offset below {@link #IMPORT_LIMIT},
-   * which comes from another journal, and a higher offset that contains the slice of the id, which
-   * comes from the export of an event store. {@link #isImported} is true only for the first kind.
+   * copies the write. Two kinds of offsets qualify. The first is a positive offset below {@link
+   * #IMPORT_LIMIT}, which comes from another journal. The second is a higher offset, which comes
+   * from the export of an event store. It must have the layout of a stored offset, and contain the
+   * slice of the id. {@link #isImported} is true only for the first kind.
    */
   public static boolean isImportable(long offset, String persistenceId) {
     return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));

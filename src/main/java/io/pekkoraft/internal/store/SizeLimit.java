@@ -56,8 +56,9 @@ public enum SizeLimit {
   }
 
   /**
-   * Checks the total size of the payloads in a request that adds data. Keys and index entries are
-   * not counted, so a request that passes this check may still be rejected later.
+   * Checks the total size of the payloads in an {@link Insertion} (a request that adds data to an
+   * entity). Keys and index entries are not counted, so a request that passes this check may still
+   * be rejected later.
    *
    * @throws CommandRefused if the payloads alone exceed the limit for this kind of request
    */

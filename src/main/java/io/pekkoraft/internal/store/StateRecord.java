@@ -8,8 +8,8 @@ import java.util.Optional;
  * @param revision the revision, which is at least 1
  * @param timestamp the time of the write, in milliseconds since 1970. In a request, 0 means that
  *     the store fills in the time
- * @param writeId identifies the write, so that the store can distinguish a retry from a different
- *     write of the same revision. The upper 32 bits identify the actor system that writes
+ * @param writeId normally identifies the write, so that the store can distinguish a retry from a
+ *     different write of the same revision. The upper 32 bits identify the actor system that writes
  * @param payload the serialized state, or empty if this revision deleted the state
  * @param tag the tag of the state, or an empty string if it has no tag. A deletion keeps the tag of
  *     the deleted state

@@ -37,8 +37,8 @@ public final class SweepRequests {
    *
    * @param slice any slice of the group to ask
    * @param awaitedTo the offset (position in the order of all writes) up to which the caller is
-   *     waiting for deletions to be swept. This makes the writer examine those deletions without
-   *     delay. If the offset is 0, the reply may be stale and does not need a quorum
+   *     waiting for deletions to be swept. This normally makes the writer examine those deletions
+   *     without delay. If the offset is 0, the reply may be stale and does not need a quorum
    * @param isForced true if the deletions up to {@code awaitedTo} must be swept without waiting for
    *     projections
    */

@@ -14,10 +14,10 @@ import java.util.List;
  *     request was sent
  * @param importedTo the offset up to which the offsets were assigned by another journal or store.
  *     The ranges say nothing about the times of those offsets
- * @param undeleted the ranges of offsets that an {@link EventRequest.Undelete} assigned to the
- *     events that it restored, in any order. These events keep their old timestamps, so their
- *     offsets do not reflect their times. The list therefore contains all such ranges, regardless
- *     of the given time
+ * @param undeleted the ranges of offsets that an {@link EventRequest.Undelete} assigned to the data
+ *     that it restored, in any order. Restored events keep their old timestamps, so their offsets
+ *     do not reflect their times. The list therefore contains all such ranges, regardless of the
+ *     given time
  */
 public record TimeRanges(List<Range> ranges, long end, long importedTo, List<Range> undeleted) {
   /** The range of offsets from {@code after} (exclusive) to {@code to} (inclusive). */

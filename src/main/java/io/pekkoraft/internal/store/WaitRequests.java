@@ -8,21 +8,23 @@ import java.util.Optional;
 /**
  * The types that support readers which wait for a view to catch up. A view is a read model that a
  * projection maintains in the event store. An <em>instance</em> is the part of a projection that
- * has one {@code ProjectionId}. An instance that reads from the event store saves its progress as
- * an <em>offset</em>, which is the position of a write in the order of all writes to that store.
+ * has one {@code ProjectionId}. An instance that reads from the event store normally saves its
+ * progress as an <em>offset</em>, which is the position of a write in the order of all writes to
+ * that store.
  *
  * <p>The <em>writer</em>, which is the actor that serves the requests of an event group (one of the
- * event store's Raft groups) on the leader's node, holds the request of such a reader until it can
- * be answered. The writer does not know the rules of views, so these types give it just enough
- * information to decide when to evaluate a request again. See {@link EventRequest.WaitingRead}.
+ * event store's Raft groups) on the leader's node, holds the request of such a reader until the
+ * request can be answered or a time limit has passed. The writer does not know the rules of views,
+ * so these types give it just enough information to decide when to evaluate a request again. See
+ * {@link EventRequest.WaitingRead}.
  */
 public final class WaitRequests {
   private WaitRequests() {}
 
   /**
-   * An offset of one instance of a projection, within one build of that projection. A build
-   * consists of the offsets and the view's rows that the projection has stored since it was created
-   * or since a rebuild (processing its input again from the beginning) started.
+   * An offset of one instance of a projection, within one build of that projection. A build is one
+   * set of the projection's offsets and its view's rows. A rebuild (processing the input again from
+   * the beginning) creates a new build.
    */
   public record InstanceOffset(
       @JsonProperty("generation") long buildNumber, String instance, long offset) {}

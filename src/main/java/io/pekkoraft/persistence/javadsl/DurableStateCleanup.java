@@ -24,8 +24,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
  * repeat. The operation first deletes the state, and stores a record of the deletion for queries to
- * deliver. It then waits until the projections have processed that record, because resetting the
- * revision numbers discards the record. If they do not catch up within {@code
+ * deliver. It then normally waits until the projections have processed that record, because
+ * resetting the revision numbers discards the record. If they do not catch up within {@code
  * pekko-raft.persistence.timeout}, the operation fails with an {@link IllegalStateException}, and
  * the data stays deleted.
  *

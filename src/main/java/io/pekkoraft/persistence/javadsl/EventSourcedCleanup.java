@@ -177,8 +177,8 @@ public final class EventSourcedCleanup {
    * id is kept. If the id has never had a durable state, queries for persistence ids no longer list
    * the id.
    *
-   * <p>The deletion consumes one sequence number, so the next write of an actor that is still
-   * running fails.
+   * <p>Unless there is nothing to delete, the deletion consumes one sequence number, so the next
+   * write of an actor that is still running fails.
    *
    * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1
    */

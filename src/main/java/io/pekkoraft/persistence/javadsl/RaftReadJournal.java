@@ -29,11 +29,11 @@ import org.apache.pekko.stream.javadsl.Source;
  * PersistenceQuery.get(system).getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
  * }</pre>
  *
- * <p>All queries deliver events in the same order. A current query (a method whose name starts with
- * {@code current}) includes all events that were acknowledged before the query started. It fails
- * with a {@link io.pekkoraft.RaftException} if one of the Raft groups that store the events does
- * not answer within {@code pekko-raft.persistence.timeout}. A live query waits for the group
- * instead of failing.
+ * All queries deliver events in the same order. A current query (such as {@link #currentAllEvents})
+ * includes all matching events that were acknowledged before the query started. It fails with a
+ * {@link io.pekkoraft.RaftException} if one of the Raft groups that store the events does not
+ * answer within {@code pekko-raft.persistence.timeout}. A live query waits for the group instead of
+ * failing.
  *
  * <p>Offsets are {@link Sequence}s. An offset from one query is valid for any other query, and a
  * query starts after the given offset. {@code Offset.noOffset()} and the sequence 0 select the
@@ -55,12 +55,12 @@ public interface RaftReadJournal
         EventTimestampQuery,
         LoadEventQuery {
   /**
-   * Returns the highest sequence number of a persistence id, or empty if no event has been written
-   * for the id. Deleting only events, as {@link EventSourcedCleanup#deleteEventsTo} does, leaves
-   * the result unchanged. The result becomes empty if the entity is deleted as a whole, or if a
-   * cleanup resets the id's sequence numbers so that they restart at 1. {@link
-   * EventSourcedCleanup#deleteAll(String, boolean)} deletes the entity as a whole only if the id
-   * has no durable state, not even a deleted one.
+   * Returns the highest sequence number of a persistence id, or empty if it has none. An id
+   * normally has none until its first event is written. Deleting only events, as {@link
+   * EventSourcedCleanup#deleteEventsTo} does, leaves the result unchanged. The result becomes empty
+   * if the entity is deleted as a whole, or if a cleanup resets the id's sequence numbers so that
+   * they restart at 1. {@link EventSourcedCleanup#deleteAll(String, boolean)} deletes the entity as
+   * a whole only if the id has no durable state, not even a deleted one.
    *
    * <p>With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
@@ -68,7 +68,7 @@ public interface RaftReadJournal
   CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String persistenceId);
 
   /**
-   * Returns the plugin id of this read journal. The plugin is defined by {@code include
+   * Returns the plugin id of the default read journal. The plugin is defined by {@code include
    * "pekko-raft-persistence"} in the application's configuration.
    */
   static String Identifier() {

@@ -25,7 +25,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
  * repeat. The operation first deletes the state, and stores a record of the deletion for queries to
  * deliver. The reset discards that record, so the operation waits until the projections have
- * processed it. If they do not catch up within {@code pekko-raft.persistence.timeout}, the
+ * processed it. If they do not catch up within about {@code pekko-raft.persistence.timeout}, the
  * operation fails with an {@link IllegalStateException}. The state then stays deleted, but the
  * revision numbers are not reset.
  *

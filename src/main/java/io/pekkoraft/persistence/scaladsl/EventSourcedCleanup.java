@@ -28,8 +28,8 @@ import scala.jdk.javaapi.OptionConverters;
  * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
  * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
  * repeat. The reset is a separate step after the deletion. For a limited time, the store keeps
- * deleted events readable for projections that have not processed them yet. The reset waits until
- * these projections have caught up. If they do not catch up within {@code
+ * deleted events readable for projections that have not processed them yet. The reset normally
+ * waits until these projections have caught up. If they do not catch up within about {@code
  * pekko-raft.persistence.timeout}, the operation fails with an {@link IllegalStateException}, and
  * the data stays deleted.
  *
@@ -171,8 +171,8 @@ public final class EventSourcedCleanup {
    * id is kept. If the id has never had a durable state, queries for persistence ids no longer list
    * the id.
    *
-   * <p>The deletion itself takes the next sequence number, as an event would. An actor that is
-   * still running tries to use the same number, so its next write fails.
+   * <p>The deletion itself normally uses up one sequence number, as an event would, so the next
+   * write of an actor that is still running fails.
    *
    * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1
    */

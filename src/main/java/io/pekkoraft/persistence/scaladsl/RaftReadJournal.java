@@ -45,14 +45,17 @@ public interface RaftReadJournal
         LoadEventQuery {
   /**
    * Returns the highest sequence number of a persistence id as a {@code Long}, or {@code None} if
-   * no event has been written for the id, if its sequence numbers have been reset, or if the whole
-   * entity has been deleted. With Pekko 1.2 or later, the read journal also implements {@code
+   * it has none. An id normally has no sequence number until its first event is written. The result
+   * is also {@code None} after the id's sequence numbers have been reset, or after the whole entity
+   * has been deleted.
+   *
+   * <p>With Pekko 1.2 or later, the read journal also implements {@code
    * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   Future<Option<Object>> currentLastSequenceNumberByPersistenceId(String persistenceId);
 
   /**
-   * Returns the plugin id of this read journal. The plugin is defined by {@code include
+   * Returns the plugin id of the default read journal. The plugin is defined by {@code include
    * "pekko-raft-persistence"} in the application's configuration.
    */
   static String Identifier() {

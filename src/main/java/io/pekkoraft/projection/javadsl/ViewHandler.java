@@ -20,7 +20,7 @@ public interface ViewHandler<E, R> {
   /**
    * Reads and changes the rows of the view for one envelope. If this method throws an exception, or
    * its changes are invalid or too large to store, the changes are discarded, and the projection's
-   * recovery strategy applies.
+   * recovery strategy normally applies.
    *
    * @param rows the transaction through which the handler accesses the rows. It may be used only
    *     during this call, and only on the calling thread

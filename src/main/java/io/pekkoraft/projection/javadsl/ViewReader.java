@@ -36,7 +36,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * <p><b>Errors.</b> A method throws an {@link IllegalArgumentException} if the view does not
  * declare the table, or if a key does not have the table's key type. A read fails with a {@link
  * RaftException} if the Raft group that stores the view does not answer within {@code
- * pekko-raft.persistence.timeout}. A read fails with an {@link IllegalStateException} in these
+ * pekko-raft.persistence.timeout}. A read can fail with an {@link IllegalStateException} in these
  * cases:
  *
  * <ul>
@@ -49,8 +49,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * </ul>
  *
  * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
- * part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows. Each
- * part reflects the view at one instant, but the projection may commit between two parts:
+ * part of a stream normally has at most 64 rows, and one part of a count covers up to 100,000 rows.
+ * Each part reflects the view at one instant, but the projection may commit between two parts:
  *
  * <ul>
  *   <li>A row that does not change during the read is delivered exactly once.
@@ -99,9 +99,9 @@ public final class ViewReader<R> {
   /**
    * Waits until the view includes an event, so that all reads that start afterward, on any node,
    * see the effect of the event. The method also waits for the entity's earlier events, even if
-   * they have other tags. It does not wait for an earlier event if the projection has not yet
-   * started to read that event's entity type or any of its tags. An event that the projection's
-   * source or handler ignores counts as included. Canceling the result stops the wait.
+   * they have other tags, provided that the projection has started to read their entity type or one
+   * of their tags. An event that the projection's source or handler ignores counts as included.
+   * Canceling the result stops the wait.
    *
    * <p>The result can fail with these exceptions:
    *
@@ -147,10 +147,10 @@ public final class ViewReader<R> {
    * @param timeout the maximum time to wait, which must be positive and at most 30 days
    * @return a stage that completes when the view has caught up. It fails with a {@link
    *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires.
-   *     It fails with an {@link IllegalStateException} if the view is incomplete (for example,
-   *     because events were deleted before the projection could read them), if the projection has
-   *     skipped more events than the event store can list, or if the projection does not read from
-   *     this event store
+   *     It normally fails with an {@link IllegalStateException} if the view is incomplete (for
+   *     example, because events were deleted before the projection could read them), if the
+   *     projection has skipped more events than the event store can list, or if the projection does
+   *     not read from this event store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {

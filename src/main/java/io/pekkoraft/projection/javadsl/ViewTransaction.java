@@ -81,7 +81,8 @@ public final class ViewTransaction<R> {
    * Inserts or replaces the row with the given key, and updates the table's indexes.
    *
    * @throws IllegalArgumentException if a synchronous serializer cannot serialize the row, or if
-   *     the row, its key or an indexed value exceeds the size limits of a {@link View}
+   *     the row or its key exceeds the size limits of a {@link View}. An indexed value that exceeds
+   *     these limits normally causes this exception too
    * @throws IllegalStateException if an asynchronous serializer fails to serialize the row
    */
   public void put(String key, R row) {
@@ -98,8 +99,8 @@ public final class ViewTransaction<R> {
   /**
    * Replaces the row with the given key by the result of applying {@code change} to it. The effect
    * is the same as that of {@code get} followed by {@code put}, but this method is faster for a
-   * handler that changes many rows, because the rows for all its {@code update} calls are loaded
-   * from the event store together.
+   * handler that changes many rows, because the rows for its {@code update} calls are normally
+   * loaded from the event store together.
    *
    * @param initial the value that is passed to {@code change} if the row does not exist. The
    *     function must not modify this object

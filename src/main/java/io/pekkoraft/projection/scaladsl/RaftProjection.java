@@ -137,10 +137,10 @@ public final class RaftProjection {
    * projection, and continues from the offsets that were stored with that source.
    *
    * <p>A later release of the application may add an entity type to the list, provided that the
-   * type has no events before the current offsets of the projection's instances. An instance fails
-   * if it would miss earlier events of an added type, or if one of its types has been removed from
-   * the list. One remedy is to <em>rebuild</em> the projection, which makes the projection process
-   * all events again.
+   * type has no events before the current offsets of the projection's instances. An instance
+   * normally fails if it would miss earlier events of an added type, or if one of its types has
+   * been removed from the list. One remedy is to <em>rebuild</em> the projection, which makes the
+   * projection process all events again.
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
    *     journal of this event store
@@ -174,8 +174,8 @@ public final class RaftProjection {
    * incomplete.
    *
    * @param offset a function that looks up the initial offset. It is no longer called once its
-   *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
-   *     instance starts with the first envelope
+   *     result is stored. If the lookup fails, the instance normally restarts. If the result is
+   *     empty, the instance starts with the first envelope
    * @return a source provider to pass to the factory methods of this class
    */
   public static <O, E> SourceProvider<O, E> withInitialOffset(
@@ -188,8 +188,8 @@ public final class RaftProjection {
   /**
    * Wraps a source so that the projection starts even if events of the source have already been
    * deleted and can no longer be read. Such missing events are called a <em>gap</em>. Without this
-   * wrapper, an instance fails if it finds a gap when the projection first starts to read the
-   * source, because its result would otherwise be incomplete without anyone noticing.
+   * wrapper, an instance normally fails if it finds a gap when the projection first starts to read
+   * the source, because its result would otherwise be incomplete without anyone noticing.
    *
    * <p>The projection's status shows the gap as accepted. If the projection misses further events
    * later, the monitoring alert {@code RaftProjectionIncomplete} is still raised.

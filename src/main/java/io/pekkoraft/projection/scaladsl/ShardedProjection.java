@@ -8,9 +8,9 @@ import org.apache.pekko.cluster.sharding.typed.ShardedDaemonProcessSettings;
  * Runs a projection as several instances that each read a range of Pekko's 1024 slices, and
  * distributes the instances over the cluster. This class is the Scala API for {@link
  * io.pekkoraft.projection.javadsl.ShardedProjection}. Pass the factory as {@code (id, minSlice,
- * maxSlice) => projection}. The {@code id} is the {@code ProjectionId} that the projection must
- * use. It consists of the name that is passed to {@code init} and, as its key, the instance's range
- * of slices, such as {@code 0-255}. The range includes {@code maxSlice}.
+ * maxSlice) => projection}. The {@code id} is the {@code ProjectionId} for the projection. It
+ * consists of the name that is passed to {@code init} and, as its key, the instance's range of
+ * slices, such as {@code 0-255}. The range includes {@code maxSlice}.
  */
 public final class ShardedProjection {
   private ShardedProjection() {}
@@ -28,7 +28,7 @@ public final class ShardedProjection {
    * @param instances the number of instances, from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
    *     range
-   * @throws IllegalStateException if {@code init} has already been called with this name in this
+   * @throws IllegalStateException if {@code init} has already succeeded with this name in this
    *     actor system
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {

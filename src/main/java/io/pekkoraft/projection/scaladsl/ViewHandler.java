@@ -12,7 +12,7 @@ package io.pekkoraft.projection.scaladsl;
 public interface ViewHandler<E, R> {
   /**
    * Reads and changes the rows of the view for one envelope. If this method throws an exception,
-   * its changes are discarded, and the projection's recovery strategy applies.
+   * its changes are discarded, and the projection's recovery strategy normally applies.
    *
    * @param rows the transaction through which the handler accesses the rows. It may be used only
    *     during this call, and only on the calling thread

@@ -49,7 +49,7 @@ public final class ViewTransaction<R> {
 
   /**
    * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
-   * omitted from the map. This method is faster than calling {@code get} for each key.
+   * omitted from the map. This method is normally faster than calling {@code get} for each key.
    *
    * @param keys the keys, which are {@code String}s or {@code ViewKey}s
    */

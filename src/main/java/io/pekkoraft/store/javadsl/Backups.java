@@ -94,8 +94,8 @@ public final class Backups {
   /**
    * Writes a backup to a directory on this node, while the cluster keeps running. At the start of
    * the backup, writes to the event store are paused for one or two network round trips. The pause
-   * lets the backup capture all event groups at one instant. If that attempt fails, it is repeated
-   * with another pause. No pause lasts longer than 0.8 seconds.
+   * lets the backup capture all event groups at one instant. If that attempt fails, it may be
+   * repeated with another pause. No pause lasts longer than 0.8 seconds.
    *
    * @param directory the target directory, which must be empty or not exist yet
    * @param bytesPerSecond the bandwidth limit, at least 1 MiB/s
@@ -126,8 +126,8 @@ public final class Backups {
    * Returns the last complete backup of the cluster, regardless of which node or command created
    * it. This method does not block. If this node was down or unreachable when the backup was made,
    * this call may not return that backup yet. Calling this method makes the node ask the other
-   * nodes in the background, at most once every 15 seconds, so a later call returns the backup. The
-   * result does not indicate whether the backup's files still exist or are intact.
+   * nodes in the background, at most once every 15 seconds, so a later call normally returns the
+   * backup. The result does not indicate whether the backup's files still exist or are intact.
    */
   public Optional<BackupInfo> last() {
     return node.last();
@@ -165,7 +165,7 @@ public final class Backups {
    * Requests a new base backup (a full backup from which a restore starts) in the archive, and
    * records the request in the audit log. A recent base backup shortens later restores. The archive
    * may still contain deleted data that was erased (removed from the nodes' files) before this
-   * call. That data expires from the archive when the new base backup is as old as {@code
+   * call. That data normally expires from the archive when the new base backup is as old as {@code
    * pekko-raft.archive.retention}.
    *
    * @return a stage that completes when the archive has recorded the request, which then survives
@@ -250,8 +250,8 @@ public final class Backups {
    * Returns the restorable time ranges like {@link #listArchive}, but also reads and verifies the
    * objects (files) that are needed to restore these ranges.
    *
-   * @throws BackupException if an object is missing, is corrupt, or does not belong to this
-   *     archive. The message usually names the last restorable instant before the damage
+   * @throws BackupException if one of these objects is missing, is corrupt, or does not belong to
+   *     this archive. The message usually names the last restorable instant before the damage
    */
   public static List<RestorableRange> verifyArchive(
       String archive, Consumer<BackupProgress> progress) {
@@ -279,10 +279,10 @@ public final class Backups {
    * @param progress a callback that is invoked by one thread at a time, which may not be the
    *     calling thread. If the callback throws an exception, the restore is interrupted
    * @throws BackupException if the archive does not cover the time, or if the time is uncertain,
-   *     for example because a clock was wrong. The message then names the nearest restorable
-   *     instants. The exception is also thrown for a failure that may be temporary, such as an I/O
-   *     error. Its {@link BackupException#reason} is then {@code FAILED}, and calling the method
-   *     again with the same arguments resumes the restore
+   *     for example because a clock was wrong. The message then normally names the nearest
+   *     restorable instants. The exception is also thrown for a failure that may be temporary, such
+   *     as an I/O error. Its {@link BackupException#reason} is then {@code FAILED}, and calling the
+   *     method again with the same arguments normally resumes the restore
    */
   public static RestoreResult restoreArchive(
       String archive,
@@ -299,8 +299,8 @@ public final class Backups {
    * events does not depend on any clock.
    *
    * @param offset the value of the {@code Sequence} offset with which a query delivered the event
-   * @throws BackupException if the archive does not contain the offset. The message names the
-   *     offsets that the archive covers
+   * @throws BackupException if the archive does not cover the offset. The message normally names
+   *     the offsets that the archive covers
    */
   public static RestoreResult restoreArchiveToOffset(
       String archive, long offset, RestoreTarget target, Consumer<BackupProgress> progress) {

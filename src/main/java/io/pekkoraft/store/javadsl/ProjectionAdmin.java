@@ -144,8 +144,8 @@ public final class ProjectionAdmin {
    * projection stays paused. If a rebuild is already in progress, it starts over.
    *
    * <p>For a projection with a view, the rebuild fills a new set of rows, while readers continue to
-   * use the old rows. The old rows are kept up to date, unless their source is external, such as
-   * Kafka. When the new rows have caught up, readers switch to them, and {@link
+   * use the old rows. The old rows are normally kept up to date, unless their source is external,
+   * such as Kafka. When the new rows have caught up, readers normally switch to them, and {@link
    * ProjectionStatus#rebuild} becomes empty.
    *
    * <p>The rebuild of a view ignores entities that were {@linkplain StoredEntities#delete deleted}
@@ -166,8 +166,9 @@ public final class ProjectionAdmin {
    *
    * @param force true to rebuild even though the source may no longer have all events
    * @return a stage that completes when the rebuild has started. Unless {@code force} is true, it
-   *     fails with an {@link IllegalStateException} if events that the rebuild needs were deleted,
-   *     or if the projection has a view and its source is not this event store
+   *     fails with an {@link IllegalStateException} if this method finds that events which the
+   *     rebuild needs were deleted, or that the projection has a view and its source is not this
+   *     event store
    */
   public CompletionStage<Done> rebuild(String name, boolean force) {
     return forCaller(
@@ -228,9 +229,9 @@ public final class ProjectionAdmin {
    * Switches the readers of a view to the rows of its rebuild, as described for {@link
    * #finishRebuild(String)}.
    *
-   * @param force true to switch even if the rebuild does not read all tags and entity types from
-   *     which the old rows were filled. The view then loses the data from the tags and entity types
-   *     that the rebuild does not read
+   * @param force true to switch even if the rebuild reads only some of the tags and entity types
+   *     from which the old rows were filled. The view then loses the data from the tags and entity
+   *     types that the rebuild does not read
    */
   public CompletionStage<Done> finishRebuild(String name, boolean force) {
     return forCaller(
@@ -311,9 +312,9 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Rejects a rebuild that would miss events, unless {@code force} is true. If the rebuild is
-   * forced, this method records that the rebuild may run without the events that have been deleted
-   * so far.
+   * Rejects the rebuild if a check of the projection's source shows that the rebuild may miss
+   * events, unless {@code force} is true. If the rebuild is forced, this method records that the
+   * rebuild may run without the events that have been deleted so far.
    */
   private CompletionStage<Done> checkSource(ProjectionState state, boolean force) {
     var hasOtherSource = RebuildRules.hasForeignSource(state);
@@ -399,7 +400,8 @@ public final class ProjectionAdmin {
    * becomes {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source
    * has an event that the instance has not processed.
    *
-   * <p>The result fails with an {@link IllegalStateException} in these cases:
+   * <p>Unless the instance is already retired, the result fails with an {@link
+   * IllegalStateException} in these cases:
    *
    * <ul>
    *   <li>The instance is running, or its state is unknown.
@@ -452,16 +454,17 @@ public final class ProjectionAdmin {
   /**
    * Skips the event on which an instance keeps failing, whether because the handler throws an
    * exception, the resulting rows cannot be stored, or the event cannot be deserialized. The
-   * instance tries the event once more, and skips it only if it fails again. This call never skips
-   * any other event, so it is safe to repeat.
+   * instance tries the event once more, and skips it only if it fails again. This call normally
+   * skips no other event, and it is safe to repeat.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the offset of the event, as reported in the instance's {@link
    *     ProjectionStatus.Failure}
-   * @return a stage that completes when the instance has skipped the event, now or earlier. It
-   *     fails with an {@link IllegalStateException} if the instance is not failing on this event,
-   *     for example because it is paused, or if the instance does not skip the event within {@code
-   *     pekko-raft.client.timeout}
+   * @return a stage that completes when the instance has skipped the event. It also completes if
+   *     the event is already in the list of skipped events, which the command {@code pekko-raft ctl
+   *     skipped} shows. Otherwise it fails with an {@link IllegalStateException} if, for example,
+   *     the instance is paused, is not failing on this event, or does not skip the event within
+   *     {@code pekko-raft.client.timeout}
    */
   public CompletionStage<Done> skip(String name, String instance, String offset) {
     return forCaller(
@@ -477,13 +480,13 @@ public final class ProjectionAdmin {
   /**
    * Sets the offset of a paused instance, so that the instance continues after that offset when it
    * is resumed. The instance misses or repeats all events between its old offset and the new
-   * offset. The change is recorded in the list that the command {@code pekko-raft ctl skipped}
-   * shows.
+   * offset. The change is normally recorded in the list that the command {@code pekko-raft ctl
+   * skipped} shows.
    *
    * <p>Offsets are normally not consecutive, so adding 1 to an offset rarely skips an event. To
-   * catch that mistake, this method rejects an offset that lies between the instance's current
-   * offset and the offset of its next event. To skip an event on which the instance fails, use
-   * {@link #skip}.
+   * catch that mistake, this method normally rejects an offset that lies between the instance's
+   * current offset and the offset of its next event. To skip an event on which the instance fails,
+   * use {@link #skip}.
    *
    * @param instance the key of the instance's {@code ProjectionId}
    * @param offset the value of a {@code Sequence} offset of this event store, or 0 for the
@@ -537,8 +540,8 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Deletes a row from a view, and also from the new rows of a rebuild that is in progress. The row
-   * and its index entries are removed from the disks within {@code
+   * Deletes a row from a view, and normally also from the new rows of a rebuild that is in
+   * progress. The row and its index entries are removed from the disks within {@code
    * pekko-raft.event-store.erase-within}. The projection's offsets do not change, so a later event
    * or a rebuild may create the row again.
    *

@@ -34,7 +34,7 @@ import org.apache.pekko.annotation.ApiMayChange;
  * }</pre>
  *
  * If the configuration has {@code include "pekko-raft-persistence"}, directly or through {@code
- * "pekko-raft"}, the event store starts with the actor system. If it includes only {@code
+ * "pekko-raft"}, the event store normally starts with the actor system. If it includes only {@code
  * "pekko-raft-cluster"}, the cluster has no event store, and the methods that need the store throw
  * an {@link IllegalStateException}. If it includes neither, the first method that needs the store
  * starts it, and blocks while the node's data directory (where the node stores its data) is opened.
@@ -100,15 +100,15 @@ public final class RaftStore implements Extension {
    *
    * <p>The erasure first waits for each projection that has not yet processed deleted events, for
    * at most half of {@code erase-within}. The nodes log which projections they are waiting for. In
-   * contrast, {@link StoredEntities#erase} waits only until the projections have processed the
-   * events of the entity that it erases.
+   * contrast, {@link StoredEntities#erase} limits this wait to the events of the entity that it
+   * erases.
    *
    * <p>The projection of a view (a read model) may have moved past an event without processing it,
    * for example because it skipped the event after a failure. Processing the event might have
    * removed rows from the view. If the event has since been deleted, the view may therefore still
-   * contain data that should be erased. The erasure then waits without a time limit until that view
-   * is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events, and the nodes log the reason.
-   * You should therefore apply a timeout to the result.
+   * contain data that should be erased. The erasure then normally waits without a time limit until
+   * that view is {@linkplain ProjectionAdmin#rebuild rebuilt} from the events, and the nodes log
+   * the reason. You should therefore apply a timeout to the result.
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or

@@ -97,8 +97,8 @@ public final class StoredEntities {
    *
    * <p>Existing projections still receive the deleted events that they have not processed yet. The
    * store normally retains these events for up to half of {@code erase-within} after the deletion.
-   * A projection that has not processed them by then continues without them, and its status reports
-   * it as incomplete.
+   * A projection that has not processed them by then normally continues without them, and its
+   * status reports it as incomplete.
    *
    * <p>A projection that is created later, or a later {@linkplain ProjectionAdmin#rebuild rebuild}
    * of a view, ignores the events that this method has deleted, and does not count them as missing.
@@ -116,17 +116,17 @@ public final class StoredEntities {
 
   /**
    * Erases an entity from the disks of all nodes, as the GDPR may require. This method {@linkplain
-   * #delete deletes} the entity, waits until each projection has processed all the entity's events,
-   * and then removes the deleted data from the files of all nodes. Earlier backups and the archive
-   * (the continuous backup) still contain the data. It is safe to repeat the call.
+   * #delete deletes} the entity, normally waits until each projection has processed all the
+   * entity's events, and then removes the deleted data from the files of all nodes. Earlier backups
+   * and the archive (the continuous backup) still contain the data. It is safe to repeat the call.
    *
    * <p>This method does not itself delete the entity's rows from views. To erase these rows too,
    * first let the entity persist a last event for which your projection handlers delete them. Rows
-   * that no handler deletes remain in the views.
+   * that no handler deletes normally remain in the views.
    *
    * <p>If the projection of a view may have passed one of the entity's events without processing
    * it, for example because it skipped the event after a failure, the handler may not have deleted
-   * the entity's rows. In that case the call waits until you have {@linkplain
+   * the entity's rows. In that case the call normally waits until you have {@linkplain
    * ProjectionAdmin#rebuild rebuilt} the view. It does not start the rebuild itself.
    *
    * @param timeout the maximum time for waiting and erasing together. The erasure may take as long

@@ -6,7 +6,7 @@ import java.util.StringJoiner;
  * Creates the text that explains a failed or undecided linearizability check. The text starts from
  * the {@link Prefix} (partial linearization) that explains the longest part of the history (see
  * {@link Search#furthest}). It lists the last operations of that prefix, the resulting state, and
- * the result that the state machine would return for the operations that could come next.
+ * candidates for the next operation, together with how the state machine would respond to them.
  */
 final class Explanation<S> {
   private static final int MAX_LISTED_OPERATIONS = 10;

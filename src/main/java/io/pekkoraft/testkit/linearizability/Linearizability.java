@@ -65,7 +65,7 @@ public final class Linearizability {
 
   /**
    * Returns a copy of this check with a different maximum number of search steps for each key. The
-   * default is one million. If a search reaches the limit, its verdict is {@link
+   * default is one million. If a search reaches the limit without a decision, its verdict is {@link
    * Verdict.Undecided}.
    */
   public Linearizability maxSteps(long steps) {
@@ -87,9 +87,9 @@ public final class Linearizability {
 
   /**
    * Checks a history and returns the verdict. The verdict is {@link Verdict.NotLinearizable} if the
-   * operations of any key are not linearizable. Otherwise it is {@link Verdict.Undecided} if the
-   * search for any key has reached its step limit, and {@link Verdict.Linearizable} if no search
-   * has.
+   * search finds that the operations of any key are not linearizable. Otherwise it is {@link
+   * Verdict.Undecided} if the search for any key has reached its step limit without a decision, and
+   * {@link Verdict.Linearizable} if no search has.
    */
   public Verdict check(History history) {
     return check(new Model<>(machine), history);

@@ -43,7 +43,7 @@ final class Model<S> {
 
   /**
    * Runs a request in the given state, and returns the result and the next state. Returns empty if
-   * the handler throws.
+   * the handler fails.
    */
   Optional<Step<S>> effect(S state, Object request) {
     try {
@@ -59,8 +59,8 @@ final class Model<S> {
 
   /**
    * Returns the state after the operation, or empty if the operation cannot have taken effect in
-   * {@code state}. That is the case if the handler throws, or returns a result that differs from
-   * the recorded result.
+   * {@code state}. That is the case if the handler fails, or returns a result that differs from the
+   * recorded result.
    */
   Optional<S> stateAfter(S state, Operation operation) {
     return effect(state, operation.request())
@@ -69,10 +69,11 @@ final class Model<S> {
   }
 
   /**
-   * Returns true if the request starts or cancels a timer (a command that the state machine
-   * schedules for later) in this state, or if its result or new state differs between two sample
-   * contexts (log index, term and timestamp). The recorded history of requests contains neither
-   * timers nor contexts, so the linearizability check may reach a wrong verdict for such a request.
+   * Estimates whether the request starts or cancels a timer (a command that the state machine
+   * schedules for later) in this state, or has a result or new state that depends on its context
+   * (log index, term and timestamp). The estimate uses two sample contexts. The recorded history of
+   * requests contains neither timers nor contexts, so the linearizability check may reach a wrong
+   * verdict for such a request.
    */
   boolean needsLog(S state, Object request) {
     if (!(request instanceof Command<?> command)) {

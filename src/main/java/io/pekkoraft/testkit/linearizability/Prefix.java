@@ -9,18 +9,20 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A partial linearization: the first operations of a history, in an order in which they may have
- * taken effect. {@link Search} extends prefixes one operation at a time, until a prefix contains
- * all operations with a known result. Each prefix links to the prefix that it extends.
+ * A partial linearization: a sequence of operations from a history that may have taken effect in
+ * this order, before any other operation. {@link Search} extends prefixes one operation at a time,
+ * until a prefix contains all operations with a known result. Each prefix links to the prefix that
+ * it extends.
  *
  * @param before the prefix without its last operation, or null if this prefix is empty
  * @param last the last operation, or null if this prefix is empty
  * @param state the state of the state machine after the last operation
- * @param pending the operations that may come next. An operation is pending if it has a known
- *     result, is not in this prefix, and was called before every other such operation returned. The
- *     operations are sorted in the order in which they returned
- * @param everPending the number of operations that are pending now or were pending earlier. This is
- *     the index of the next operation to become pending, in the order of calls
+ * @param pending the operations with a known result that may come next. An operation is pending if
+ *     it has a known result, is not in this prefix, and was called before every other such
+ *     operation returned. The operations are sorted in the order in which they returned
+ * @param everPending the number of operations that are pending now or were pending earlier. If the
+ *     operations with a known result are listed in the order of their calls, this number is the
+ *     index of the next operation to become pending
  * @param unknown the operations with an unknown outcome that this prefix assumes to have taken
  *     effect
  * @param length the number of operations in this prefix that have a known result

@@ -26,8 +26,8 @@ import java.util.TreeSet;
 final class Search<S> {
   /**
    * The amount by which each operation with an unknown outcome lowers the score of a prefix. Each
-   * operation with a known result raises the score by one, and the prefix with the highest score is
-   * extended first. The value is a heuristic, which affects only the order of the search.
+   * operation with a known result raises the score by one, and the search prefers high scores. The
+   * value is a heuristic for the order of the search.
    */
   private static final int UNKNOWN_PENALTY = 8;
 
@@ -157,7 +157,7 @@ final class Search<S> {
 
   private void extendByCommands(Prefix<S> prefix) {
     // Iterate from the last return to the first. The newest task runs first, so the search then
-    // tries the operation that returned first before the others.
+    // prefers to continue with the operation that returned first.
     for (var next : prefix.pending().descendingSet()) {
       if (!next.isRead()) {
         extendBy(next, prefix);

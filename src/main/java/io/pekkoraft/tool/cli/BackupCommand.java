@@ -54,10 +54,7 @@ final class BackupCommand {
 
   private BackupCommand() {}
 
-  /**
-   * The base class of the subcommands that read a single backup or an archive from a given
-   * location.
-   */
+  /** A base class for subcommands that read a single backup or an archive from a given location. */
   abstract static class Subcommand extends CliCommand implements Runnable {
     @Parameters(
         index = "0",
@@ -68,9 +65,9 @@ final class BackupCommand {
     @Mixin ProgressBar progress;
 
     /**
-     * Returns true if the location contains a single backup. This is not simply the opposite of
-     * {@link #isArchive}: both methods return false for a directory in which an archive has not
-     * been created yet or has been deleted.
+     * Returns true if the location is not an archive and has the manifest file of a single backup.
+     * This is not simply the opposite of {@link #isArchive}: both methods return false for a
+     * directory in which an archive has not been created yet or has been deleted.
      */
     final boolean isBackup() {
       return !isArchive() && Files.exists(Path.of(location, BackupDirectory.MANIFEST));

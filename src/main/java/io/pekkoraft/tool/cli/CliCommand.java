@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * The base class of commands that print output or ask the user a question. It uses picocli's output
+ * A base class for commands that print output or ask the user a question. It uses picocli's output
  * streams rather than {@code System.out}, so that tests can replace them.
  */
 abstract class CliCommand {

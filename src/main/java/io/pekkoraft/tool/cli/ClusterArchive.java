@@ -28,10 +28,11 @@ final class ClusterArchive {
 
   /**
    * Opens the cluster's archive, passes a {@link RestorePlanner} for that archive to {@code
-   * reader}, and returns the reader's result. If the planner finds a missing or corrupt object in
-   * the archive, this method tries to report the damage to the cluster.
+   * reader}, and returns the reader's result. If the planner reports a missing or corrupt object in
+   * the archive, this method tries to tell the cluster about the damage.
    *
-   * @throws CommandException if this machine finds no archive at the location
+   * @throws CommandException if the location is a directory path at which this machine finds no
+   *     archive
    */
   <T> T read(CtlCommand ctl, Function<RestorePlanner, T> reader) {
     var address =

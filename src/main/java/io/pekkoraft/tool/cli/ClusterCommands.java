@@ -99,9 +99,8 @@ final class ClusterCommands {
 
   /**
    * Prints the cluster's summary and the problems of its peers for {@code ctl explain}, and returns
-   * the exit code. The command fails if a group makes no progress, data is damaged, the replicas of
-   * a group hold different data, or the nodes have formed separate clusters. It also fails if the
-   * cluster refuses to write its archive (the continuous backup).
+   * the exit code. The command fails if a group makes no progress, or if the status reports one of
+   * several serious problems, such as damaged data.
    */
   static int explain(CtlCommand ctl, ClusterStatus cluster) {
     record Report(String summary, List<Problem> problems, boolean progressing) {}

@@ -61,7 +61,7 @@ final class DataVerifier {
   /**
    * The result of verifying a data directory.
    *
-   * @param damages descriptions of the damage that cannot be attributed to a single peer
+   * @param damages descriptions of the damage that is not listed under one of the peers
    * @param otherActors the number of persistence ids in the journal that do not belong to a Raft
    *     peer
    */

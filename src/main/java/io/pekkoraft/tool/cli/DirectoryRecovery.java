@@ -32,11 +32,11 @@ import picocli.CommandLine.Option;
  * <p>The operator chooses one of these recoveries, and {@link #plan} prepares it:
  *
  * <ul>
- *   <li>{@code --new-group} makes each peer the only member of a new group, with the data that the
- *       peer has.
- *   <li>{@code --salvage-to} does the same for a damaged directory, by writing the usable data to a
- *       new directory.
- *   <li>{@code --reuse-indexes} lets incomplete peers vote again. An incomplete peer has lost
+ *   <li>{@code --new-group} makes each peer that belongs to a group the only member of a new group,
+ *       with the data that the peer has.
+ *   <li>{@code --salvage-to} creates such new groups from a damaged directory, by writing the
+ *       usable data to a new directory.
+ *   <li>{@code --reuse-indexes} lets incomplete peers vote again. An incomplete peer may have lost
  *       writes, and normally does not vote until a leader has sent it the missing entries.
  *   <li>{@code --actors} concerns persistent actors that are not Raft peers, but store their events
  *       in the same journal (the node's write-ahead log). After the journal has lost writes, the

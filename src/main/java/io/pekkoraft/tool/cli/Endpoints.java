@@ -30,7 +30,7 @@ import javax.net.ssl.SSLHandshakeException;
  * the request is sent to the second node.
  *
  * <p>Every POST request is treated as a change. If a change may already have taken effect, it is
- * not sent to the next node, because it could then be executed twice. In that case the command
+ * not sent to the next node, because it could then be executed twice. In that case the request
  * fails with {@link ExitCode#UNKNOWN}.
  *
  * <p>{@link #download} is an exception to both rules: it does not treat its POST request as a
@@ -69,8 +69,8 @@ final class Endpoints {
     }
 
     /**
-     * Returns the error message as a single line if the response is an error response from a node,
-     * or empty otherwise.
+     * Returns the error message as a single line if the response is an error in the format that
+     * nodes use, or empty otherwise.
      */
     Optional<String> problem() {
       return parse(http, ProblemDetails.class)
@@ -137,7 +137,8 @@ final class Endpoints {
   private record Request(boolean isPost, String path, byte[] body) {}
 
   /**
-   * Signals that one endpoint returned no response, or a response that does not come from a node.
+   * Signals that one endpoint returned no response, or a response that is not recognized as coming
+   * from a node.
    */
   private static final class NoResponseException extends Exception {
     private final boolean mayHaveTakenEffect;

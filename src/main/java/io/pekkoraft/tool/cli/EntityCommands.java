@@ -177,8 +177,8 @@ final class EntityCommands {
   }
 
   /**
-   * The base class of the subcommands that work on a single entity, whose persistence id is the
-   * first argument.
+   * A base class for subcommands that work on a single entity, whose persistence id is the first
+   * argument.
    */
   abstract static class OfEntity extends InNamespace {
     @Parameters(index = "0", paramLabel = "ID", description = ID_HELP)

@@ -25,9 +25,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code ctl erase} command, which starts an erasure and waits for it. A deletion only hides
- * data from readers, whereas an erasure removes the deleted payloads from the files of all nodes.
- * If an entity is given, the command deletes that entity first.
+ * The {@code ctl erase} command, which starts an erasure and waits a limited time for it. A
+ * deletion only hides data from readers, whereas an erasure removes the deleted payloads from the
+ * files of all nodes. If an entity is given, the command deletes that entity first.
  *
  * <p>A <em>view</em> is a set of tables in the event store that a projection fills. The erasure
  * does not delete rows of views. It relies on the projection to delete an entity's rows. The rows
@@ -92,11 +92,12 @@ final class EraseCommand extends EntityCommands.InNamespace {
 
   /**
    * Deletes the entity before the erasure starts. The method first requests a preview, which
-   * reports what would be deleted, and then deletes the entity only if it is still unchanged. An
-   * entity that has already been deleted is not an error, so that the command can be repeated.
+   * reports what would be deleted and the entity's version. It then deletes the entity only if that
+   * version is unchanged. An entity that has already been deleted is not an error, so that the
+   * command can be repeated.
    *
-   * @throws CommandException if the store has no record of the entity, or if the entity was written
-   *     between the preview and the deletion
+   * @throws CommandException if the store has no record of the entity, or if the deletion is
+   *     skipped because the entity has changed since the preview
    */
   private void delete(String entity) {
     var cleanup = CleanupScope.ofId(CleanupScope.Data.ENTITIES, entity);

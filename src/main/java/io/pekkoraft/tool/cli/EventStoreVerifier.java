@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /**
  * Checks the event store's databases in the data directory of a stopped node, on behalf of {@link
- * DataVerifier}. It first verifies the files of all replicas, and then compares each replica with
+ * DataVerifier}. It first verifies the files of the replicas. It can then compare a replica with
  * its peer's snapshot and journal (the write-ahead log that stores the peer's Raft log).
  *
  * <p>The event store is the replicated storage for the application's Pekko Persistence data. A
@@ -65,8 +65,8 @@ final class EventStoreVerifier {
 
   /**
    * Compares a peer's database with the peer's journal and snapshot, which must be intact. Returns
-   * a description of the mismatch, or empty if they match. The result is also empty if {@link
-   * #read} has already found the event store to be damaged.
+   * a description of the mismatch, or empty if the comparison finds none. The result is also empty
+   * if {@link #read} has already found the event store to be damaged.
    */
   Optional<String> compare(String peer, JournalVerifier.Summary journal, Path snapshots)
       throws IOException {

@@ -20,9 +20,10 @@ import picocli.CommandLine.Option;
  */
 final class JdbcOptions {
   /**
-   * Matches a JDBC URL in which the password is not a separate query parameter, as in {@code
-   * user:password@host}. Such a URL is rejected, because the driver would treat the password as
-   * part of the port, the database name or the user name, and could print it in an error message.
+   * Matches a JDBC URL that appears to contain a password that is not a separate query parameter,
+   * as in {@code user:password@host}. Such a URL is rejected, because the driver could treat the
+   * password as part of the port, the database name or the user name, and print it in an error
+   * message.
    */
   private static final Pattern MISPLACED_PASSWORD =
       Pattern.compile("^[^?]*(@|password=)|\\?.*[;,? ]password=");

@@ -31,11 +31,12 @@ final class JournalVerifier {
    * @param snapshot the snapshot that the peer would load, or empty if the log was never compacted
    * @param base the position before the first entry of the log
    * @param last the position of the last entry, or {@code base} if the log has no entries
-   * @param isComplete false if the peer may have lost writes and no leader has restored them yet
-   * @param lastBatch the highest batch number that was appended to the log, or 0 if the journal
-   *     contains no batch. Only the groups of the event store (this library's storage for Pekko
-   *     Persistence) replicate their writes as numbered batches. {@link EventStoreVerifier}
-   *     compares this number with that of the last batch in the peer's copy of the event store
+   * @param isComplete false if the journal has recorded that the peer may have lost writes, and the
+   *     peer has not been repaired yet
+   * @param lastBatch the highest batch number in any entry that the journal contains, or 0 if the
+   *     journal contains no batch. Only the groups of the event store (this library's storage for
+   *     Pekko Persistence) replicate their writes as numbered batches. {@link EventStoreVerifier}
+   *     uses this number to check the peer's copy of the event store
    */
   record Summary(
       Optional<PeerIdentity> identity,
@@ -78,7 +79,7 @@ final class JournalVerifier {
    * the last event has been applied.
    *
    * @param journalLoss a number that identifies the last loss of acknowledged writes that the
-   *     journal has detected, or 0 if it has detected no loss (see {@link PeerPersistence#factory})
+   *     journal has recorded, or 0 if it has recorded no loss (see {@link PeerPersistence#factory})
    * @throws IllegalStateException if the beginning of the log is missing, if the terms of the
    *     entries decrease (§5.3), or if an entry has a later term than the peer's current term
    */

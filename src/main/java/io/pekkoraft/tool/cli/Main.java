@@ -258,7 +258,8 @@ public final class Main implements Runnable {
           }
         }
       } catch (IOException e) {
-        // The file exists only on Linux. Elsewhere, the arguments cannot be recovered.
+        // The file may be missing on systems other than Linux. Without it, the arguments cannot be
+        // recovered.
         rawArguments.clear();
       }
       return rawArguments;

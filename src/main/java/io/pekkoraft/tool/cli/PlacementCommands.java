@@ -24,9 +24,10 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The subcommands of {@code ctl} that show and control the placement, which determines the nodes
- * that hold the replicas of Raft groups. For example, {@code ctl drain} moves all replicas off a
- * node so that the node can be removed. The cluster moves the replicas in the background, and a
- * command that waits for the moves only polls their status.
+ * that hold the replicas of Raft groups, such as the groups of the event store (this library's
+ * replicated storage for Pekko Persistence). For example, {@code ctl drain} moves these replicas
+ * off a node so that the node can be removed. The cluster moves the replicas in the background, and
+ * a command that waits for the moves only polls their status.
  */
 final class PlacementCommands {
   private static final String PATH = "/raft/placement";
@@ -149,8 +150,8 @@ final class PlacementCommands {
 
   /**
    * Returns the label for a node's former data directory. The placement assigns replicas to data
-   * directories rather than to nodes. A node that has restarted with an empty disk therefore
-   * appears twice under the same name: with its lost directory and with its new one.
+   * directories rather than to nodes. A node that has restarted with an empty disk can therefore
+   * appear twice under the same name: with its lost directory and with its new one.
    */
   private static String oldDisk(String node) {
     return node + " (old disk)";
@@ -278,8 +279,8 @@ final class PlacementCommands {
     /**
      * Estimates the number of replicas that are left to move. The estimate considers only the nodes
      * that are reachable and can take replicas. It computes the average number of replicas on these
-     * nodes, and adds up by how much each node exceeds that average. The result is at least 1 until
-     * the cluster reports that the placement is balanced, and 0 after that.
+     * nodes, rounded up, and adds up by how much each node exceeds that average. The result is 0 if
+     * the cluster reports that the placement is balanced, and at least 1 otherwise.
      */
     private static int estimateReplicasLeft(PlacementStatus placement) {
       if (placement.balanced()) {

@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
  * is the part of a projection that has one {@code ProjectionId} and its own offset.
  *
  * <p>Some commands and messages concern deleted events. A deletion hides an event from its entity
- * at once. A projection that has not processed the event <em>holds it back</em>: the store keeps
- * the event for that projection, for a limited time. If the store discards the event before the
+ * at once. A projection that still needs the event <em>holds it back</em>: the store keeps the
+ * event for that projection, for a limited time. If the store discards the event before the
  * projection has processed it, the projection has a <em>gap</em>. The application or an operator
  * can <em>accept</em> a gap, and so agree to do without the events. An <em>erasure</em> removes the
  * bytes of deleted data from the files of the nodes.

@@ -20,7 +20,7 @@ record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements Au
           + " `snapshots` of the data directory.";
 
   /**
-   * Opens and locks a data directory.
+   * Opens a data directory, and locks it if it has a lock file.
    *
    * @param snapshots the snapshot directory, or null for the default location inside the data
    *     directory

@@ -23,10 +23,11 @@ import picocli.CommandLine.Parameters;
  * their quorum. Acknowledged writes may be lost, so the command first prints its plan and the
  * possible loss, and asks for confirmation.
  *
- * <p>For the event store (this library's replicated storage for Pekko Persistence), the command
- * asks a running node to plan and carry out the recovery. For groups whose peers the application
- * spawns itself, the operator passes {@code --data}, and the command works on the data directory of
- * a stopped node instead (see {@link DirectoryRecovery}).
+ * <p>For groups that the library places on nodes, such as those of the event store (this library's
+ * replicated storage for Pekko Persistence), the command asks a running node to plan and carry out
+ * the recovery. For groups whose peers the application spawns itself, the operator passes {@code
+ * --data}, and the command works on the data directory of a stopped node instead (see {@link
+ * DirectoryRecovery}).
  */
 @Command(
     name = "recover",

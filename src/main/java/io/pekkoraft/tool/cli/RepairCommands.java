@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
 /**
  * The subcommands of {@code ctl} that replace a stored event, or delete events, snapshots or whole
  * entities. Each command first requests a preview of the changes, prints the preview, and asks for
- * confirmation. A deletion skips any entity that has been written since the preview.
+ * confirmation.
  */
 final class RepairCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -75,7 +75,8 @@ final class RepairCommands {
      * otherwise the preview.
      *
      * @return the exit code, which indicates a failure if any change was rejected because it needs
-     *     {@code --force}, or was skipped because its entity has been written since the preview
+     *     {@code --force}, or was skipped, for example because its entity has been written since
+     *     the preview
      */
     final int run(RepairReport preview, Supplier<RepairReport> apply) {
       var planned = preview.with(Status.PLANNED);

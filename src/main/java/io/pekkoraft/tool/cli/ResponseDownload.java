@@ -28,8 +28,9 @@ final class ResponseDownload extends InputStream {
   private final Duration timeout;
 
   /**
-   * The received data that has not been read yet. Each element is a completed future with a list of
-   * buffers, or a failed future that marks the end of the body or a broken connection.
+   * The received data that has not been moved to {@link #unread} yet. Each element is a completed
+   * future with a list of buffers, or a failed future that marks the end of the body or a broken
+   * connection.
    */
   private final BlockingQueue<CompletableFuture<List<ByteBuffer>>> received =
       new LinkedBlockingQueue<>();
@@ -91,7 +92,7 @@ final class ResponseDownload extends InputStream {
   /**
    * Reads the next bytes of the body. At the end of the body, this method throws an {@link
    * EOFException} instead of returning -1. The downloaded format marks its own end, so a reader
-   * never reads beyond the end of a complete download.
+   * does not need to read beyond the end of a complete download.
    */
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {

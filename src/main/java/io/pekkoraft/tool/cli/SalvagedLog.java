@@ -20,8 +20,8 @@ import java.util.Optional;
  *
  * <p>The missing or corrupt event may have replaced entries (§5.3), so later entries are not
  * appended to those that were read before that event, even if their indexes fit. For example, if
- * entries 1 to 10 are followed by a corrupt event and then by entries 11 to 20, only entries 1 to
- * 10 are salvaged.
+ * the peer has no snapshot, and entries 1 to 10 are followed by a corrupt event and then by entries
+ * 11 to 20, only entries 1 to 10 are salvaged.
  */
 final class SalvagedLog implements PeerEventListener {
   private static final int ENTRIES_PER_EVENT = 64;

@@ -140,8 +140,9 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   }
 
   /**
-   * Returns a description of the data that this peer is known to lose, or empty if the directory
-   * shows no loss. The actual loss may be greater, because only the readable events are considered.
+   * Returns a description of the data that this peer is known to lose, or empty if the readable
+   * data shows no loss. The actual loss may be greater, because only the readable events are
+   * considered.
    */
   Optional<String> knownLoss() {
     var last = log.last().index();

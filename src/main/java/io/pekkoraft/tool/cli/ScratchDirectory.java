@@ -24,8 +24,9 @@ import picocli.CommandLine.Option;
  *
  * <p>The cluster erases deleted data from the files of its nodes, but cannot erase it from this
  * temporary copy. The directory is therefore readable only by the user, and is deleted when the
- * command completes, fails or is interrupted. If the process is killed, a later command deletes the
- * directory, provided that the same user runs that command with the same parent directory.
+ * command completes, fails or is interrupted. If the process is killed, the directory is left
+ * behind. Once the directory is old enough to count as abandoned, a later command deletes it,
+ * provided that the same user runs that command with the same parent directory.
  */
 final class ScratchDirectory {
   static final String PREFIX = "pekko-raft-scratch-";
@@ -38,8 +39,8 @@ final class ScratchDirectory {
   private static final long RESERVE_BYTES = 64 << 20;
 
   /**
-   * The time that the shutdown hook waits after Ctrl-C for the command to stop, before the hook
-   * deletes the directory. The command may be blocked on its output or on the network.
+   * The maximum time that the shutdown hook waits after Ctrl-C for the command to stop, before the
+   * hook deletes the directory. The command may be blocked on its output or on the network.
    *
    * <p>The JVM exits, and so stops the command, only when all shutdown hooks have ended. This hook
    * must end last, because the command could otherwise write new files after the deletion. The
@@ -72,7 +73,7 @@ final class ScratchDirectory {
   /** Runs an operation in a new temporary directory, and deletes the directory afterwards. */
   <T> T use(Function<ScratchArea, T> operation) {
     try {
-      // A temporary directory is accessible only to its owner.
+      // On a POSIX file system, a temporary directory is accessible only to its owner.
       var directory = Files.createTempDirectory(parent, PREFIX);
       var ended = new CompletableFuture<Void>();
       var hook = new Thread(() -> deleteAtExit(directory, ended));

@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 /**
  * The standard output of a command, which writes text as UTF-8 regardless of the locale. When a
  * write fails, for example because the disk is full, this writer throws a {@link CommandException}.
- * A plain {@link PrintWriter} would ignore the error, and the command would report success with
+ * A plain {@link PrintWriter} would ignore the error, and the command could report success with
  * incomplete output.
  */
 final class StandardOutput extends PrintWriter {
@@ -36,9 +36,9 @@ final class StandardOutput extends PrintWriter {
   }
 
   /**
-   * Returns whether the output is a terminal. In JDK 22 and later, a console may exist even if the
-   * output is a pipe, so {@code Console.isTerminal} is checked as well. That method does not exist
-   * in JDK 17, so it is called by reflection.
+   * Returns whether both standard input and standard output are connected to a terminal. In JDK 22
+   * and later, a console may exist even if the output is a pipe, so {@code Console.isTerminal} is
+   * checked as well. That method does not exist in JDK 17, so it is called by reflection.
    */
   static boolean isTerminal() {
     var console = System.console();

@@ -339,11 +339,12 @@ final class StandbyCommands {
   }
 
   /**
-   * The command {@code backup promote}. It makes the former cluster (the cluster whose archive the
-   * standby follows) reject writes, but only indirectly, by recording the promotion in the archive.
-   * A node of the former cluster may accept writes until it finds this record, and the new cluster
-   * may lack those writes. The operator therefore first runs {@code ctl close}, which directly
-   * makes the nodes reject writes and then uploads their remaining writes to the archive.
+   * The command {@code backup promote}. It tries to make the former cluster (the cluster whose
+   * archive the standby follows) reject writes, but only indirectly, by recording the promotion in
+   * the archive. A node of the former cluster may accept writes until it finds this record, and the
+   * new cluster may lack those writes. If possible, the operator therefore first runs {@code ctl
+   * close}, which directly makes the nodes reject writes and then uploads their remaining writes to
+   * the archive.
    */
   @Command(
       name = "promote",

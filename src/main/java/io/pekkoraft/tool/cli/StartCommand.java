@@ -42,8 +42,8 @@ abstract class StartCommand implements Runnable {
   }
 
   /**
-   * Returns the message that explains a startup failure. If an extension such as the replicated
-   * journal has failed, Pekko wraps the exception in a generic one, so the message of the cause is
+   * Returns the message that explains a startup failure. If Pekko has wrapped the failure of an
+   * extension, such as the replicated journal, in a generic exception, the message of the cause is
    * returned.
    */
   private static String reason(Throwable failure) {

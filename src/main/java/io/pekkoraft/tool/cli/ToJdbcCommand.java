@@ -17,9 +17,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code migrate to-jdbc} command, which copies the data of the replicated journal (this
- * library's Pekko Persistence plugin) into the tables of pekko-persistence-jdbc. The command also
- * translates the stored offsets of projections from offsets of the replicated journal into offsets
- * of the JDBC journal.
+ * library's Pekko Persistence plugin) into the tables of pekko-persistence-jdbc. The command can
+ * also translate the stored offsets of projections from offsets of the replicated journal into
+ * offsets of the JDBC journal.
  */
 @Command(
     name = "to-jdbc",

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
  * The {@code ctl upgrade} command, which shows the state of a rolling upgrade of the library. A
  * single format version covers the formats in which the library stores and sends data. The
  * subcommand {@code finalize} activates the newest format version if all nodes support it, after
- * which the upgrade cannot be rolled back.
+ * which the nodes cannot be rolled back to a release that does not support that version.
  */
 @Command(
     name = "upgrade",

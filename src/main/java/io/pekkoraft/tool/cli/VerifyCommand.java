@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code journal verify} command, which checks the data directory of a stopped node with {@link
- * DataVerifier}, and prints the report together with advice on repairing any damage.
+ * DataVerifier}, and prints the report.
  */
 @Command(
     name = "verify",

@@ -32,11 +32,11 @@ import org.apache.pekko.stream.QueueOfferResult;
  * The actor that observes a Raft group and sends updates to the browser pages that are connected to
  * the {@link Dashboard}. Apart from control messages, such as a notice that a page has missed
  * updates, there are three kinds of update: Raft events such as role changes, periodic frames with
- * the states of all peers, and samples of the messages between the peers.
+ * the states of the peers, and samples of the messages between the peers.
  *
  * <p>The actor polls the peers and samples their messages only while at least one page is
- * connected. It always records the Raft events, so that a page that connects later can show the
- * recent ones.
+ * connected. It records the Raft events even while no page is connected, so that a page that
+ * connects later can show the recent ones.
  */
 final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   /**
@@ -195,7 +195,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
       publishState();
     }
     var peers = admin.peers();
-    // Forget former peers, such as a replica that has moved to another node.
+    // Forget the states of former peers.
     observedPeers.keySet().retainAll(peers);
     for (var peer : peers) {
       if (pendingPolls.add(peer)) {

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * One frame of the dashboard: a periodic update with the states of all peers of a group, which is
+ * One frame of the dashboard: a periodic update with the states of the peers of a group, which is
  * sent to the page as JSON. Times are in milliseconds, except for the batch latencies, which are in
  * microseconds.
  *

@@ -17,8 +17,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <p>If a customer chooses a seat that another simulated customer has bought, the earlier sale is
  * cancelled and the customer chooses again, so the shows stay about half full. Simulated customers
- * leave row A to the real users of the demo's web page, and never cancel a sale that a real user
- * has made.
+ * leave row A to the real users of the demo's web page, and do not cancel the sales that were made
+ * on that page.
  */
 final class Customers {
   /**
@@ -60,9 +60,9 @@ final class Customers {
     var seat =
         ROWS.charAt(random.nextInt(ROWS.length()))
             + String.valueOf(1 + random.nextInt(SEATS_PER_ROW));
-    // Use a random customer name. After a failover, the demo checks that the journal contains every
-    // confirmed sale (see SalesLedger), and the name distinguishes this sale from other sales of
-    // the same seat.
+    // Use a random customer name. After a failover, the demo looks for confirmed sales in the
+    // journal (see SalesLedger), and the name distinguishes this sale from other sales of the same
+    // seat.
     var customer = NAME_PREFIX + Integer.toHexString(random.nextInt());
     shows
         .<Reply>ask(show, replyTo -> new Buy(seat, customer, replyTo), TIMEOUT)

@@ -14,9 +14,9 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The key-value demo, which the {@code demo} command starts. It runs three peers of a replicated
- * key-value store in one process. An HTTP server serves the store's API and the dashboard, a web
- * page that shows the peers. The settings are in {@code application.conf}.
+ * The key-value demo, which the {@code demo} command starts by default. It runs three peers of a
+ * replicated key-value store in one process. An HTTP server serves the store's API and the
+ * dashboard, a web page that shows the peers. The settings are in {@code application.conf}.
  */
 public final class Demo {
   static final String GROUP = "kv";

@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Waits at startup until the host name of a node can be resolved. On Kubernetes, a pod may start
- * before its name has been added to the DNS, and the node could then not listen on that name.
+ * Waits at startup, for a limited time, until the host name of a node can be resolved. On
+ * Kubernetes, a pod may start before its name has been added to the DNS, and the node could then
+ * not listen on that name.
  */
 final class HostNameCheck {
   static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -40,7 +41,7 @@ final class HostNameCheck {
    * Blocks until {@code host} can be resolved, retrying once per second.
    *
    * @throws IllegalStateException if {@code host} cannot be resolved within {@link #TIMEOUT}, or if
-   *     the thread is interrupted
+   *     the wait is interrupted
    */
   void await(String host) {
     for (var remaining = TIMEOUT; ; remaining = remaining.minus(RETRY_INTERVAL)) {

@@ -169,7 +169,7 @@ public final class KeyValueRoute extends AllDirectives {
 
   /**
    * Returns the value of the {@code expected} parameter, if present. A request with an {@code
-   * If-Match} or {@code If-None-Match} header is rejected, because ignoring the header would turn a
+   * If-Match} or {@code If-None-Match} header is rejected, because ignoring the header could turn a
    * conditional write into an unconditional write.
    */
   private static Optional<String> expectedValue(
@@ -216,7 +216,7 @@ public final class KeyValueRoute extends AllDirectives {
 
   /**
    * Returns a decoded key or value unchanged, or rejects the request if the text contains U+FFFD.
-   * Decoding replaces invalid UTF-8 with that character, so storing the text would silently lose
+   * Decoding replaces invalid UTF-8 with that character, so storing the text could silently lose
    * the original bytes.
    */
   private static String text(String decoded) {

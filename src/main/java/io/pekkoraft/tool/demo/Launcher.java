@@ -62,8 +62,8 @@ final class Launcher {
   }
 
   /**
-   * Subscribes to the Raft events of the peers, and prints them on the console. Events that occur
-   * during startup are printed after the banner.
+   * Subscribes to the Raft events of the peers, and prints them on the console. No event is printed
+   * before the banner.
    *
    * @param toLine returns the line to print for an event, or empty to omit the event
    */

@@ -20,10 +20,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 /**
  * Prints the Raft events of a demo's peers, such as role changes, on the console.
  *
- * <p>The peers start before the demo prints its banner, the introductory text with the server's
- * URLs. To keep the banner at the top of the output, the printer buffers up to {@value
- * #MAX_HELD_BACK} lines until {@link #begin} has printed the banner, and drops any lines that
- * exceed this limit. This class is thread-safe.
+ * <p>The peers may start before the demo prints its banner, the introductory text with the server's
+ * URLs. To keep the banner ahead of the events, the printer buffers up to {@value #MAX_HELD_BACK}
+ * lines until {@link #begin} has printed the banner, and drops any lines that exceed this limit.
+ * This class is thread-safe.
  */
 final class RaftEventPrinter {
   static final int MAX_HELD_BACK = 1000;

@@ -16,9 +16,10 @@ import org.apache.pekko.actor.typed.ActorRef;
  * for each show. The client sends commands to these entities through one of the running nodes, and
  * records each confirmed sale in the {@link SalesLedger}.
  *
- * <p>Cluster Sharding loses the commands that it has sent to a killed node. The client therefore
- * resends a command that has received no reply, which is safe because all commands are idempotent.
- * If the retries fail too, the client reports the first failure.
+ * <p>Cluster Sharding loses the commands that it has sent to a killed node. If the caller's timeout
+ * allows it, the client therefore resends a command that has received no reply, which is safe
+ * because all commands are idempotent. If the retries fail too, the client reports the first
+ * failure.
  */
 record RetryingShows(TicketOfficeNodes nodes, SalesLedger ledger) implements Shows {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);

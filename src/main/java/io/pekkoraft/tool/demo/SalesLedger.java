@@ -20,8 +20,8 @@ import org.apache.pekko.stream.javadsl.Source;
 /**
  * Records the sales that the ticket office demo has confirmed to its customers. The ledger is kept
  * in memory outside the cluster's nodes, so killing a node does not affect it. After a failover, an
- * {@linkplain #audit audit} compares the journal with the ledger to show that no confirmed sale was
- * lost and no seat was sold twice.
+ * {@linkplain #audit audit} compares the journal with the ledger to look for lost sales and for
+ * seats that were sold twice.
  *
  * <p>Times are in milliseconds since 1970. This class is thread-safe.
  */
@@ -46,7 +46,7 @@ final class SalesLedger {
    * The result of comparing the ledger with the journal.
    *
    * @param checked the number of confirmed sales that were searched for in the journal
-   * @param missing the number of confirmed sales that are missing from the journal
+   * @param missing the number of those sales that are missing from the journal
    * @param soldTwice the number of events in the journal that sell a seat that was not free
    */
   record Audit(int checked, int missing, int soldTwice) {}
@@ -73,8 +73,8 @@ final class SalesLedger {
   }
 
   /**
-   * Returns the number of sales in each second of the minute before the most recent sale. The keys
-   * are seconds since 1970.
+   * Returns the numbers of sales by second, for the minute up to and including the most recent
+   * sale. The keys are seconds since 1970.
    */
   synchronized Map<Long, Integer> salesBySecond() {
     return Map.copyOf(salesBySecond);

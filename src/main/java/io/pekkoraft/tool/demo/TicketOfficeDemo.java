@@ -28,8 +28,8 @@ import org.apache.pekko.http.javadsl.server.Directives;
 public final class TicketOfficeDemo {
 
   /**
-   * The timeout for each of the three startup steps: starting the nodes, waiting for them to join
-   * the cluster, and starting the show entities.
+   * The timeout for each of the three startup steps that wait for the nodes: starting the nodes,
+   * waiting for them to join the cluster, and starting the show entities.
    */
   private static final int NODES_TIMEOUT_SECONDS = 120;
 

@@ -79,8 +79,8 @@ final class TicketOfficeNode {
   }
 
   /**
-   * Returns true if commands can be sent to the shows through this node, because the node has
-   * joined the cluster and the journal is ready.
+   * Returns true if this node has joined the cluster and the journal has become ready. The node
+   * then counts as ready to send commands to the shows.
    */
   boolean isReady() {
     var store = ready.toCompletableFuture();

@@ -231,7 +231,7 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Terminates all running nodes concurrently. The returned stage completes when all nodes have
+   * Terminates all running nodes concurrently. The returned stage completes when these nodes have
    * terminated.
    */
   CompletionStage<Done> terminate() {

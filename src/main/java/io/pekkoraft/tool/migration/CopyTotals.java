@@ -3,9 +3,9 @@ package io.pekkoraft.tool.migration;
 import java.util.Locale;
 
 /**
- * The numbers of persistence ids, events, snapshots and durable states that have been copied from
- * one journal to another, including those that earlier runs have copied. The {@code migrate}
- * command prints these totals when it completes.
+ * The numbers of persistence ids, events, snapshots and durable states in the copy of a journal,
+ * including those that earlier runs of the migration have copied. The {@code migrate} command
+ * prints these totals after it has copied the data.
  */
 public record CopyTotals(long ids, long events, long snapshots, long states) {
   CopyTotals plus(Fingerprint id) {

@@ -129,13 +129,13 @@ public sealed interface EntityItem {
 
   /**
    * The head record of an entity, which states how far the entity's events have been deleted. The
-   * only source of a migration that yields this item is an export file (written by {@code ctl
-   * export}), and the item precedes the entity's events.
+   * only source of a migration that yields this item is an export file (see {@code ctl export}),
+   * and the item is copied before the entity's events.
    *
    * <p>A migration wraps each item in a {@link SourceRow}, which adds the persistence id and an
    * offset (a position in the results of queries). The row of a head record holds the offset at
    * which the query for persistence ids lists the entity. If the row's offset is 0, the entity is
-   * listed at the offset of its first imported event.
+   * listed at the offset of its next event, if there is one.
    *
    * @param deletedTo the sequence number up to which the events have been deleted
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
@@ -146,7 +146,7 @@ public sealed interface EntityItem {
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements EntityItem {
-    /** The head record of an entity that exists and has no deleted events. */
+    /** The head record of an entity that exists and has never had a deletion. */
     public static final Head PLAIN = new Head(0, 0, true);
 
     @Override

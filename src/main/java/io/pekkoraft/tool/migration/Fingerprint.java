@@ -94,7 +94,7 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
 
   /**
    * Returns true if the highest sequence number and the state revision that the event store reports
-   * for an id equal the numbers in this fingerprint.
+   * for an id match this fingerprint.
    */
   boolean matches(IdSummary head) {
     return head.highestSequenceNr() == Math.max(0, events.last)

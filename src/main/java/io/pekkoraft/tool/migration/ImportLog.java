@@ -46,7 +46,7 @@ record ImportLog(
    * returns a new log, provided that the target is empty or is marked as an unfinished import.
    *
    * @throws IllegalStateException if the target contains data that an application may have written,
-   *     or a copy of a different source
+   *     or if the log shows that the target contains a copy of a different source
    */
   static ImportLog of(DiskTables store, RaftStorage target, MigrationSource source) {
     var mark = target.mark();
@@ -88,7 +88,7 @@ record ImportLog(
    * Returns a {@link Fingerprint} for each persistence id that has been copied. A fingerprint
    * summarizes the id's events, snapshots and durable state by counts and hashes, so that a later
    * run can detect whether they have changed. Invariant: if an id is both in this table and in the
-   * target, the target contains exactly the data from which the id's fingerprint was computed.
+   * target, the target contains a copy of exactly the data that the id's fingerprint summarizes.
    */
   FingerprintTable copied() {
     return new FingerprintTable(store.table(mark));

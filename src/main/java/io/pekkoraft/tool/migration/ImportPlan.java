@@ -47,8 +47,8 @@ final class ImportPlan {
   private final PassRunner passes;
 
   /**
-   * The {@link IdChange} of each persistence id of the source whose rows differ in the target,
-   * keyed by the id.
+   * The {@link IdChange} of each persistence id of the source that is not known to have the same
+   * rows in the target, keyed by the id.
    */
   private final DiskTables.Table changes;
 
@@ -70,9 +70,9 @@ final class ImportPlan {
    * Makes a plan by reading the source and the target.
    *
    * @param tables the temporary tables of this run, in which the plan is stored
-   * @throws IllegalStateException if an application may have written to the target, or if the
-   *     source has problems that prevent the copy. In the second case, the message lists every kind
-   *     of problem that was found
+   * @throws IllegalStateException if the plan would change a target to which an application may
+   *     have written (see {@link ImportLog#isEndInDoubt}), or if the source has problems that
+   *     prevent the copy
    */
   static ImportPlan make(
       SourceIndex source,
@@ -187,7 +187,10 @@ final class ImportPlan {
             .equals(change.inSource().of(part));
   }
 
-  /** Returns the change of each persistence id of the source whose rows differ in the target. */
+  /**
+   * Returns the change of each persistence id of the source that is not known to have the same rows
+   * in the target.
+   */
   Stream<IdChange> changes() {
     return changes.entries().map(IdChange::decode);
   }
@@ -202,7 +205,10 @@ final class ImportPlan {
     passes.forEachChunk(pass, changedIds, changes(), IdChange::missingEvents, chunkIds, action);
   }
 
-  /** Returns the number of persistence ids of the source whose rows differ in the target. */
+  /**
+   * Returns the number of persistence ids of the source that are not known to have the same rows in
+   * the target.
+   */
   long changedIds() {
     return changedIds;
   }
@@ -221,7 +227,8 @@ final class ImportPlan {
   }
 
   /**
-   * Returns the totals of the persistence ids that are already equal in the source and the target.
+   * Returns the totals of the persistence ids that are known to be equal in the source and the
+   * target.
    */
   CopyTotals unchanged() {
     return unchanged;

@@ -47,8 +47,9 @@ import org.apache.pekko.Done;
  */
 public final class JournalImport implements AutoCloseable {
   /**
-   * The maximum number of persistence ids that are written or removed together. With one id at a
-   * time, the round trips would take longer than the work itself.
+   * The maximum number of persistence ids in a chunk. The ids of a chunk are written or removed
+   * together, because with one id at a time, the round trips would take longer than the work
+   * itself.
    */
   private static final int IDS_PER_WRITE = 64;
 
@@ -131,7 +132,10 @@ public final class JournalImport implements AutoCloseable {
     }
   }
 
-  /** Returns the number of persistence ids of the source whose rows differ in the target. */
+  /**
+   * Returns the number of persistence ids of the source that are not known to have the same rows in
+   * the target.
+   */
   public long changedIds() {
     return plan.changedIds();
   }
@@ -223,8 +227,8 @@ public final class JournalImport implements AutoCloseable {
    * Performs the final copy, verifies the result, and removes the mark of the unfinished import, so
    * that the application can start on the target. The old application must have been stopped.
    *
-   * @throws IllegalStateException if the source is a standby database (a replica that may lack the
-   *     latest writes), or if the source and the target are not equal after the copy
+   * @throws IllegalStateException if the source appears to be a standby database (a replica that
+   *     may lack the latest writes), or if the source and the target are not equal after the copy
    */
   public CopyTotals finish() {
     CopyFailures.require(
@@ -239,8 +243,8 @@ public final class JournalImport implements AutoCloseable {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
           // Record the offset of the last write in each of the target's Raft groups. Once the mark
-          // is gone, a later run accepts the target only if these offsets show that no application
-          // has written to it. Removing the mark is itself a write, so record the offsets both
+          // is gone, a later run uses these offsets to check whether an application may have
+          // written to the target. Removing the mark is itself a write, so record the offsets both
           // before and after the removal. If the process is killed between the removal and the
           // second save, the next run uses the offsets of the first save to check whether the
           // removal may have been the only write since then (see ImportLog.isEndInDoubt).

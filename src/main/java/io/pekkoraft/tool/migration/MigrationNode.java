@@ -54,8 +54,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
 
   /**
    * Starts a node like {@link #start}, except that the node accepts a data directory with an
-   * unfinished import (a partial copy of another journal), and forms a cluster only with other
-   * nodes that were started by this method.
+   * unfinished import (a partial copy of another journal), and joins only nodes that were started
+   * by this method.
    */
   public static MigrationNode startForCopy(Config application) {
     var settings = settingsFor(application);
@@ -101,10 +101,10 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }
-    // At startup, ReliableDeliveryCheck requires the request timeouts of Pekko's reliable delivery
-    // to be shorter than the journal's write timeout. Set these request timeouts to zero, so that
-    // the check passes whatever write timeout the application has configured. The values have no
-    // other effect, because this node does not use reliable delivery.
+    // ReliableDeliveryCheck requires the request timeouts of Pekko's reliable delivery to be
+    // shorter than the journal's write timeout. Set these request timeouts to zero, so that the
+    // check passes whatever write timeout the application has configured. The values have no other
+    // effect, because this node does not use reliable delivery.
     for (var queue : ReliableDeliveryCheck.QUEUES) {
       config = config.withValue(queue + ".request-timeout", ConfigValueFactory.fromAnyRef("0s"));
     }

@@ -7,23 +7,23 @@ package io.pekkoraft.tool.migration;
  *
  * <p>An import may consist of several runs. The earlier runs copy while the old application is
  * still working, and the <em>final run</em> copies the rest after the application has been stopped.
- * Until the final run has succeeded, the target is marked as an unfinished import, so that no
- * application can start on it.
+ * While the copy is incomplete, the target is marked as an unfinished import, which keeps the
+ * application from starting on it.
  */
 public interface MigrationSource extends AutoCloseable {
   /**
    * Returns a description that identifies the journal and contains no secrets, such as "keyspace
-   * shop of cluster east". The import rejects a target that holds a copy of a source with a
-   * different identity.
+   * shop of cluster east". The import rejects a target if its record of the earlier runs shows that
+   * the target holds a copy of a source with a different identity.
    */
   String identity();
 
   /**
    * Returns a description of the database server. The server may change between the runs of an
    * unfinished import, for example from a standby (a replica of the database) to the primary. Once
-   * the import has finished, a further run into the same target is rejected if it reads from a
-   * different server. The reason is that the other server might hold the journal of another tenant,
-   * whose tables have the same {@link #identity}.
+   * the import has finished, a further run into the same target is rejected if this description has
+   * changed. The reason is that another server might hold the journal of another tenant, whose
+   * tables have the same {@link #identity}.
    */
   default String server() {
     return "";
@@ -36,8 +36,8 @@ public interface MigrationSource extends AutoCloseable {
   SourceIndex index(ScanContext scan);
 
   /**
-   * Returns true if the source is a database replica that may be missing the latest writes. The
-   * final run rejects such a source.
+   * Returns true if the source appears to be a database replica that may be missing the latest
+   * writes. The final run rejects such a source.
    */
   default boolean isStandby() {
     return false;
@@ -54,7 +54,7 @@ public interface MigrationSource extends AutoCloseable {
 
   /**
    * Writes the data that must be in the target before the entities are copied. This method is
-   * called in each run, after the target has been marked as an unfinished import.
+   * called in each run that copies, after the target has been marked as an unfinished import.
    */
   default void prepare(RaftStorage target) {}
 
@@ -66,8 +66,7 @@ public interface MigrationSource extends AutoCloseable {
   default void complete(RaftStorage target, ScanContext scan) {}
 
   /**
-   * Returns the text that tells the operator, after the final run, from which offsets the
-   * projections continue.
+   * Returns the text that tells the operator, after the final run, where the projections continue.
    */
   default String continuation(ScanContext scan) {
     return "Projections continue from their stored offsets.";

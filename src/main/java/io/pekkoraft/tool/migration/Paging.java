@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 
 /**
  * Presents keyset pagination as a lazy stream, so that a migration can read a large result without
- * loading all of it into memory. Each page is requested with the last element of the previous page.
+ * loading all of it into memory. Each page after the first is requested with the last element of
+ * the previous page.
  */
 public final class Paging {
   private Paging() {}

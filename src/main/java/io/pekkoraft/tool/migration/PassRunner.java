@@ -51,8 +51,8 @@ public record PassRunner(Progress progress) {
   }
 
   /**
-   * Signals a problem with the data of a particular persistence id. The pass continues with the
-   * other chunks, and then fails with the messages of all obstacles.
+   * Signals a problem with the data of a particular persistence id. It does not stop the pass,
+   * which continues with the other chunks and fails afterwards.
    */
   public static final class Obstacle extends RuntimeException {
     public Obstacle(String message) {
@@ -88,8 +88,8 @@ public record PassRunner(Progress progress) {
    * @param rows returns the number of rows that an id has, so that ids with long histories are
    *     spread over the threads
    * @param chunkIds the maximum number of ids in a chunk
-   * @throws IllegalStateException if any action threw an {@code Obstacle}. The message lists all
-   *     obstacles
+   * @throws IllegalStateException if any action threw an {@code Obstacle}, and no other failure
+   *     occurred. The message lists all obstacles
    */
   <T> void forEachChunk(
       String pass,

@@ -24,7 +24,7 @@ public final class PekkoEnvelopes {
   /**
    * Decodes the envelope of an event, and leaves the event's payload serialized.
    *
-   * @throws IOException if the bytes are not a serialized {@code PersistentRepr}
+   * @throws IOException if the bytes cannot be parsed as a serialized {@code PersistentRepr}
    */
   public static EventRecord event(byte[] blob, Set<String> tags) throws IOException {
     var message = MessageFormats.PersistentMessage.parseFrom(blob);
@@ -51,7 +51,7 @@ public final class PekkoEnvelopes {
    *
    * @param blob the envelope, which consists of the length of the header, the header (serializer id
    *     and manifest), and the serialized state
-   * @throws IOException if the bytes are not a serialized {@code Snapshot}
+   * @throws IOException if the bytes cannot be parsed as such an envelope
    */
   public static Payload snapshot(byte[] blob) throws IOException {
     var in = ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN);

@@ -61,10 +61,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Reads and writes the event store on behalf of a migration, from any node. The data is handled as
  * <em>rows</em> ({@link SourceRow}), such as an event or a snapshot. An instance covers either one
- * namespace (the data of one persistence plugin configuration) or all namespaces. For one
- * namespace, the persistence ids are <em>local</em>, as the application uses them. For all
- * namespaces, they are <em>qualified</em> with their namespace. Different ids may be accessed
- * concurrently.
+ * namespace (a separate set of data, such as one tenant's) or all namespaces. For one namespace,
+ * the persistence ids are <em>local</em>, as the application uses them. For all namespaces, they
+ * are <em>qualified</em> with their namespace. Different ids may be accessed concurrently.
  *
  * <p>The journal plugin is unsuitable for a migration, because it would need the application's
  * classes and would assign new offsets (the positions of writes in queries). This class therefore
@@ -244,8 +243,9 @@ public final class RaftStorage {
 
   /**
    * Returns true if the projection counts as data of this namespace, because it has stored an
-   * offset and reads the namespace. Such an offset would make the projection skip the imported
-   * events. If this instance covers all namespaces, every projection counts.
+   * offset and the event store has recorded that it reads from the namespace. Such an offset would
+   * make the projection skip the imported events. If this instance covers all namespaces, every
+   * projection counts.
    */
   private boolean isOwn(ProjectionState projection) {
     var sources = projection.instances().stream().flatMap(it -> it.sources().stream());

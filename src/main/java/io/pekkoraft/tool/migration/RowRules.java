@@ -17,7 +17,7 @@ import io.pekkoraft.tool.migration.Fingerprint.Part;
  *     entity has a newer snapshot
  * @param acceptsUnorderedOffsets true if an event may have a lower offset than the previous event
  *     of the same entity
- * @param renamesAkkaClasses true if the names of Akka's classes in manifests are replaced with
+ * @param renamesAkkaClasses true if the names of Akka's classes in manifests may be replaced with
  *     Pekko's names (see {@link AkkaClasses})
  */
 public record RowRules(
@@ -113,8 +113,8 @@ public record RowRules(
   }
 
   /**
-   * Returns the row to store, with the name of an Akka class in its manifest replaced by Pekko's
-   * name.
+   * Returns the row to store, with the name of an Akka class in its payload's manifest replaced by
+   * Pekko's name, if Pekko has such a class.
    *
    * @throws IllegalStateException if the row needs renaming although the operator has not allowed
    *     it. {@link #checkManifest} rejects such a row before the copy starts, so this happens only

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks at startup for Pekko Cluster settings that would undermine the {@link
- * QuorumDowningProvider}. Unsafe settings, such as a failure detector other than {@link
- * QuorumFailureDetector}, are rejected. Settings that delay or prevent a failover, such as a
- * nonzero {@code down-removal-margin}, cause a warning.
+ * QuorumDowningProvider}. If that provider is in use, unsafe settings, such as a failure detector
+ * other than {@link QuorumFailureDetector}, are rejected. Settings that delay or prevent a
+ * failover, such as a nonzero {@code down-removal-margin}, cause a warning.
  */
 public final class DowningConfigCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
@@ -124,8 +124,8 @@ public final class DowningConfigCheck {
               + " discovers to Pekko Raft. Use include classpath(\"pekko-raft\"), and do not set"
               + " the key.");
     }
-    // Do not warn if the data directory is temporary, because only tests use such a directory, and
-    // a test with a single replica needs no failover.
+    // Do not warn if the data directory is temporary, because such a directory is meant for tests,
+    // and a test with a single replica needs no failover.
     if (config.getInt("pekko-raft.placement.replicas") < 3
         && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(

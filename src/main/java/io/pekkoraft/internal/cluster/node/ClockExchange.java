@@ -42,8 +42,8 @@ final class ClockExchange {
 
   /**
    * The shorter request interval that applies until the cluster clock is initialized, because
-   * writes to the event store wait for that. It also applies for up to {@link #URGENT_PERIOD} after
-   * the clock has lost its majority of agreeing time sources.
+   * writes to the event store wait a limited time for that. It also applies for up to {@link
+   * #URGENT_PERIOD} after the clock has lost its majority of agreeing time sources.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMillis(50);
 
@@ -133,9 +133,10 @@ final class ClockExchange {
   }
 
   /**
-   * Returns true if the node of {@code dataDir} has stopped and holds no replicas, as is typical
-   * for a finished batch job. Such a node no longer counts as a time source, because three finished
-   * jobs beside three running nodes would otherwise leave no majority.
+   * Returns true if the node of {@code dataDir} is considered to have stopped and holds no
+   * replicas, as is typical for a finished batch job. Such a node no longer counts as a time
+   * source, because three finished jobs beside three running nodes would otherwise leave no
+   * majority.
    *
    * <p>A node that the local node has never seen does not count as stopped, and remains a time
    * source. Otherwise, the first few nodes to start could form a majority on their own, and agree

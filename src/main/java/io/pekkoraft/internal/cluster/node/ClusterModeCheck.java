@@ -29,7 +29,8 @@ final class ClusterModeCheck {
   private ClusterModeCheck() {}
 
   /**
-   * Checks that the configuration is consistent with either cluster mode or single-JVM mode.
+   * Checks that the configuration is consistent with either cluster mode or single-JVM mode. A
+   * {@linkplain #isTestStore test store} is not checked.
    *
    * @throws IllegalArgumentException if the configuration mixes the modes. The message explains how
    *     to configure each mode
@@ -82,7 +83,7 @@ final class ClusterModeCheck {
   /**
    * Rejects the configuration if it makes this JVM a cluster node, but the node has no seed nodes,
    * no Cluster Bootstrap and no saved placement table with which to find the cluster. (The
-   * placement table lists the cluster's nodes and the replicas that they hold.)
+   * placement table lists the cluster's data directories and the replicas that they hold.)
    *
    * <p>The check cannot detect that an application will join in its code. It therefore applies only
    * if the actor provider was set by the library's {@code pekko-raft-cluster.conf}. An application

@@ -230,8 +230,8 @@ public final class ClusterNode {
    * opened its data directory (if it has one), and either the leader of each of the event store's
    * Raft groups has responded, or no further leader has responded for {@link #START_PATIENCE}. The
    * stage fails with an {@link IllegalStateException} if the node is {@linkplain Placement#refused
-   * rejected}, for example because its data directory belongs to another cluster. Callbacks on the
-   * stage are allowed to block.
+   * rejected} before then, for example because its data directory belongs to another cluster.
+   * Callbacks on the stage are allowed to block.
    */
   public CompletionStage<Done> ready() {
     return ready;

@@ -143,11 +143,13 @@ final class ClusterMachineGroups implements MachineGroups {
   }
 
   /**
-   * Returns a problem for each machine group that accepts requests, has a replica on this node, and
-   * whose state machine is initialized on other nodes, but not yet on this node. The replica cannot
-   * start without the state machine. The problem keeps this node from being ready, so that a
-   * rolling restart does not stop another replica of the group before this replica has started. The
-   * result is always empty once the node has run for {@link #INIT_PATIENCE}.
+   * Returns a problem for each machine group that has {@linkplain #serving finished bootstrapping}
+   * and has a replica on this node, if the application has not yet initialized the group's state
+   * machine on this node. A group counts only if its state machine is initialized on another
+   * reachable node with an open data directory. This node's replica cannot start without the state
+   * machine. The problem keeps this node from being ready, so that a rolling restart does not stop
+   * another replica of the group before this replica has started. The result is always empty once
+   * the node has run for {@link #INIT_PATIENCE}.
    */
   @Override
   public List<Problem> readinessProblems() {

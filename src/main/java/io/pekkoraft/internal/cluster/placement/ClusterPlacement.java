@@ -267,8 +267,8 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public Optional<Address> nodeOf(PeerId peer) {
-    // Omit the address if the process that had the peer's data directory has exited, because a new
-    // process at the same address may have a different data directory.
+    // Omit the address if the process that had the peer's data directory is known to have exited,
+    // because a new process at the same address may have a different data directory.
     return knownPlacement
         .ownerOf(peer)
         .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))

@@ -76,9 +76,10 @@ public final class LocalPlacement implements Placement {
   }
 
   /**
-   * Returns the number of event groups that already have data in the embedded journal (the node's
-   * write-ahead log for its Raft peers), or 0 if the peers use another journal. These groups can
-   * start immediately, without waiting until the placement group runs and its table can be read.
+   * Returns the number of consecutive event groups, starting at group 0, that already have data in
+   * the embedded journal (the node's write-ahead log for its Raft peers), or 0 if the peers use
+   * another journal. These groups can start immediately, without waiting until the placement group
+   * runs and its table can be read.
    */
   private int groupsInJournal() {
     var count = 0;

@@ -30,7 +30,7 @@ public interface MachineGroups {
    *
    * @param evenIfInUse true to delete the group even if the application has registered its state
    *     machine (see {@link #init}) on some reachable node. If false, the deletion of such a group
-   *     fails
+   *     normally fails
    * @return completes with true if the group existed
    */
   CompletionStage<Boolean> delete(String name, boolean evenIfInUse);
@@ -42,8 +42,9 @@ public interface MachineGroups {
   SortedMap<String, MachineState> states();
 
   /**
-   * Returns the names of the groups that accept requests and so may have data. A new group is
-   * omitted until it has reached its full number of replicas.
+   * Returns the names of the groups that have finished bootstrapping ({@link
+   * MachineState#SERVING}), and so may have data. In a cluster, a new group is omitted until it has
+   * reached its full number of replicas.
    */
   default List<String> serving() {
     var states = states();

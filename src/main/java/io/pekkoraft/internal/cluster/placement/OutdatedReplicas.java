@@ -78,9 +78,9 @@ record OutdatedReplicas(
 
   /**
    * Asks the node of a data directory for its outdated replica of a group. The returned status
-   * contains only the last term and index of the replica's log, and whether the replica may have
-   * lost part of that log. The result is empty if the directory has no outdated replica, and fails
-   * if the node does not respond.
+   * describes the replica only in part: it gives the last term and index of the replica's log, and
+   * whether the replica may have lost part of that log. The result is empty if the directory has no
+   * outdated replica, and fails if the node does not respond.
    *
    * @param group a group that has been recovered before
    */

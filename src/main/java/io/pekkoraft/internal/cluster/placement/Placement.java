@@ -37,8 +37,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *   <li>An <em>event group</em> stores a share of the event store's entities. An application that
  *       runs without the event store has no event groups.
  *   <li>A <em>machine group</em> runs a state machine of the application.
- *   <li>The <em>placement group</em> stores the {@link PlacementTable}, which assigns the replicas
- *       of all groups to the data directories of the nodes.
+ *   <li>The <em>placement group</em> stores the {@link PlacementTable}. In a cluster, that table
+ *       assigns the replicas of all groups to the data directories of the nodes.
  * </ul>
  *
  * <p>Thread-safe. Callbacks on the returned futures must not block.
@@ -139,9 +139,9 @@ public interface Placement {
   }
 
   /**
-   * Returns a stage that completes when this node has a committed placement table. From then on,
-   * the node can locate the groups and their peers. It may send commands to them unless {@link
-   * #isInUnverifiedCluster} is true.
+   * Returns a stage that completes when this node has accepted a committed placement table. From
+   * then on, the node knows the groups and their peers. The node may then normally send commands to
+   * the groups, but it must not do so while {@link #isInUnverifiedCluster} is true.
    */
   CompletionStage<Done> placed();
 
@@ -162,12 +162,13 @@ public interface Placement {
    *       table has its own id. This node has loaded its table from disk, and the oldest reachable
    *       member with a data directory has not yet reported a table with the same id.
    *   <li>The placement table records neither this node nor its data directory yet, so an entity
-   *       could come to run in two Pekko Clusters, as explained below.
+   *       could come to run in two Pekko Clusters, as explained below. A directory that the table
+   *       marks as lost (no longer expected to return) does not count as recorded.
    * </ul>
    *
    * The table records the members of the Pekko Cluster. Nodes that restart are no longer members,
    * but still run their replicas of the placement group. If such nodes have a quorum of that group
-   * and cannot reach the recorded cluster, one of them forms a new Pekko Cluster. It first waits
+   * and cannot reach the recorded cluster, one of them may form a new Pekko Cluster. It first waits
    * until the nodes that the table records must have stopped. (A member stops when it cannot renew
    * its lease, the time-limited right to stay in the cluster, with the placement group; see {@code
    * FoundingRules}.) It does not wait for an unrecorded node, which could therefore still be
@@ -238,10 +239,10 @@ public interface Placement {
   Optional<PlacementOperations> operations();
 
   /**
-   * Returns true if this is a cluster node that still had to get its replicas when it started, for
-   * example because its disk is new. That is the case if the placement table saved on this node was
-   * missing, showed no voter in this node's data directory, or still showed a voter in a directory
-   * that this node has lost.
+   * Returns true if this is a cluster node whose data directory still had to receive its replicas
+   * when the node started, for example because its disk is new. That is the case if the placement
+   * table saved in that directory was missing, showed no voter in the directory, or still showed a
+   * voter in another directory of this node that is marked as lost (no longer expected to return).
    */
   default boolean hasNewDataDir() {
     return false;

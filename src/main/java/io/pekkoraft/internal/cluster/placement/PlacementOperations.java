@@ -120,10 +120,10 @@ public final class PlacementOperations {
   }
 
   /**
-   * Returns how far a new replica has caught up, from 0 to 1. While the replica is receiving a
-   * snapshot, the result is the progress of that transfer, because the replica applies no entries
+   * Returns how far a new replica has caught up, from 0 to 1. Once the replica has received part of
+   * a snapshot, the result is the progress of that transfer, because the replica applies no entries
    * until the transfer is complete, which may take hours. Otherwise the result is the fraction of
-   * the log that the replica has applied.
+   * the log, up to {@link RaftStatus#catchUpTarget}, that the replica has applied.
    */
   private static double catchUpProgress(RaftStatus peer) {
     if (peer.snapshotProgress() > 0) {
@@ -314,8 +314,8 @@ public final class PlacementOperations {
 
   /**
    * Sets the number of replicas that each group should have. The result completes when the number
-   * is stored, before any replica is added or removed. {@link PlacementRules#withReplicas} decides
-   * which numbers are rejected.
+   * is stored, without waiting for replicas to be added or removed. {@link
+   * PlacementRules#withReplicas} decides which numbers are rejected.
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return placementGroup

@@ -15,20 +15,22 @@ import java.util.Optional;
  * @param replicasToChange the total number of replicas that still have to be added or removed until
  *     each group has its intended number
  * @param configuredReplicas the value of {@code pekko-raft.placement.replicas} on the reporting
- *     node. That setting applies only when the cluster starts for the first time, so it may differ
- *     from {@code replicas}
+ *     node. That setting does not change the number of replicas in an existing cluster, so it may
+ *     differ from {@code replicas}
  * @param groups the number of event groups (the Raft groups that store the event store's entities),
  *     which is fixed while the store runs
  * @param dataDirs the data directories of all nodes (the directories in which they store their
  *     replicas), sorted by node name
  * @param moves the replicas that are being moved
- * @param balanced true if no further replica moves or leadership transfers are needed, no machine
- *     group (a Raft group that runs a state machine of the application) is being bootstrapped, and
- *     every data directory that holds replicas is {@link State#UP}
- * @param withoutQuorum the names of the groups that have no leader and no quorum among the
- *     reachable nodes, except for machine groups that are being bootstrapped. The list is empty
- *     during the first 5 seconds after the reporting node has started, because the other nodes may
- *     not have had time to respond
+ * @param balanced true if the placement has settled. This requires that no further replica moves or
+ *     leadership transfers are needed, no machine group (a Raft group that runs a state machine of
+ *     the application) is being bootstrapped, and every data directory that holds replicas is
+ *     {@link State#UP}
+ * @param withoutQuorum the names of the groups that have no quorum among the reachable nodes. An
+ *     event group or machine group is omitted if it still has a known leader. A machine group is
+ *     also omitted while it is being bootstrapped. The list is empty during the first 5 seconds
+ *     after the reporting node has started, because the other nodes may not have had time to
+ *     respond
  */
 public record PlacementStatus(
     long version,
@@ -61,8 +63,9 @@ public record PlacementStatus(
     /** The data directory's node is not reachable, or has not opened the directory. */
     DOWN,
     /**
-     * The data directory's node has been unreachable for {@code pekko-raft.placement.lost-after},
-     * or was declared lost. The directory's replicas are re-created in other data directories.
+     * The data directory is considered lost, for example because its node has been unreachable for
+     * {@code pekko-raft.placement.lost-after}, or was declared lost. The directory's replicas are
+     * normally re-created in other data directories.
      */
     LOST
   }
@@ -98,9 +101,10 @@ public record PlacementStatus(
    *     replica
    * @param to the name of the node that receives the replica, or empty if the move only removes a
    *     replica
-   * @param progress how far the new replica has caught up, from 0 to 1. While the replica is
-   *     receiving a copy of the group's data, this is the fraction of the copy that has been
-   *     received. Otherwise it is the fraction of the group's log that has been applied
+   * @param progress how far the new replica is known to have caught up, from 0 to 1. While the
+   *     replica is receiving a copy of the group's data, this is the fraction of the copy that has
+   *     been received. Otherwise it is normally the fraction of the group's log that has been
+   *     applied
    */
   public record Move(String group, Optional<String> from, Optional<String> to, double progress) {}
 }

@@ -12,12 +12,13 @@ import java.util.function.Predicate;
  * cluster's Raft groups. Having a known leader is not sufficient, because a node may still receive
  * the leader's messages although it cannot send any messages itself.
  *
- * <p>A node meets the condition if it can reach a quorum of every event group. If that were the
- * only way to meet it, however, a single group without a quorum would remove all nodes from the
- * load balancer, and so make the healthy groups unavailable too. A node therefore also meets the
- * condition if it can reach both a quorum of at least one event group, and a majority of all data
- * directories that hold replicas of event groups. Requiring a majority of the directories excludes
- * the nodes on the minority side of a network partition.
+ * <p>In a cluster with event groups, a node meets the condition if it can reach a quorum of every
+ * event group. If that were the only way to meet it, however, a single group without a quorum would
+ * remove all nodes from the load balancer, and so make the healthy groups unavailable too. A node
+ * therefore also meets the condition if it can reach both a quorum of at least one event group, and
+ * a majority of all data directories that hold replicas of event groups. In a network partition,
+ * the nodes on a side with only a minority of these directories cannot meet the condition in this
+ * second way.
  *
  * <p>A data directory is the storage of one node. An event group is a Raft group that stores a
  * share of the event store's entities, and a machine group is a Raft group that runs a state

@@ -34,8 +34,8 @@ import org.apache.pekko.Done;
  *
  * <p>{@link #declareLost} marks a node's data directory as lost, so that its replicas are
  * re-created on other nodes. {@link #plan} and {@link #recover} perform a loss-of-quorum recovery:
- * each group that can no longer elect a leader continues from one surviving replica, which may lose
- * acknowledged writes.
+ * each group that can no longer elect a leader normally continues from one surviving replica, which
+ * may lose acknowledged writes.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and the
  * placement group is the Raft group that stores this table.
@@ -85,9 +85,9 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Returns the numbers of the data directories that this node cannot reach. A directory is left
-   * out if another node, which runs on a reachable data directory, reports that it can reach the
-   * directory.
+   * Returns the numbers of the data directories that this node cannot reach. A directory that its
+   * node has not opened counts as unreachable. A directory is left out if another node, which runs
+   * on a reachable data directory, reports that it can reach the directory.
    */
   private SortedSet<Integer> absentDataDirs(PlacementTable table) {
     var absent = new TreeSet<>(table.dataDirs().keySet());
@@ -216,10 +216,10 @@ public final class RecoveryOperations {
    * recoveries have left, and returns the statuses of these replicas by group name.
    *
    * <p>A recovery continues a group from one surviving replica, the founding member. The other
-   * surviving replicas become outdated: they are stopped, but stay on disk until the recovered
-   * group has a leader. They are needed only if the founding member is lost too, because they may
-   * then be the last copies of the data. This method therefore asks only about the groups whose
-   * previous recovery chose a founding member that is now lost.
+   * surviving replicas become outdated: they are stopped, but normally stay on disk until the
+   * recovered group has a leader. They are needed only if the founding member is lost too, because
+   * they may then be the last copies of the data. This method therefore asks only about the groups
+   * whose previous recovery chose a founding member that is now lost.
    */
   private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
       PlacementTable table, Set<Integer> lost) {

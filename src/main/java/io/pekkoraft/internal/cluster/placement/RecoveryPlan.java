@@ -7,11 +7,12 @@ import java.util.Optional;
 
 /**
  * Describes what a loss-of-quorum recovery would do, so that an operator can review it first. Such
- * a recovery continues each group that has permanently lost its quorum from one surviving replica.
+ * a recovery normally continues each group that has permanently lost its quorum from one surviving
+ * replica.
  *
- * <p>The command {@code recover --data}, which edits the files of a stopped node, also uses this
- * record. Its plans have an empty id, list no lost nodes and no times of last writes, and name
- * peers instead of nodes.
+ * <p>The command {@code recover --data}, which works on the files of a stopped node, also uses this
+ * record, to list the affected peers. Its plans have an empty id, list no lost nodes and no times
+ * of last writes, and name peers instead of nodes.
  *
  * @param id identifies the plan. The operator passes the id to {@link RecoveryOperations#recover}
  *     to carry the plan out. The id changes when the lost data directories, the affected groups or

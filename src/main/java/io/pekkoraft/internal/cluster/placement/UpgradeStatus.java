@@ -28,9 +28,9 @@ public record UpgradeStatus(int active, List<Node> nodes) {
 
   /**
    * Builds the status from the latest reports in which the nodes describe themselves. The status
-   * lists the reachable nodes. It also lists each unreachable node that has a data directory (its
-   * storage), unless the placement table, the cluster's record of its nodes and replicas, marks
-   * that directory as lost, that is, no longer expected to return.
+   * lists the reachable nodes of this cluster. It also lists each unreachable node that has a data
+   * directory (its storage), unless the placement table, the cluster's record of its nodes and
+   * replicas, marks that directory as lost, that is, no longer expected to return.
    */
   static UpgradeStatus of(PlacementTable table, NodeDirectory directory) {
     var reports =
@@ -66,7 +66,7 @@ public record UpgradeStatus(int active, List<Node> nodes) {
 
   /**
    * Returns the reason why the {@link #target} version must not be activated now, or empty if all
-   * nodes are reachable and support that version.
+   * listed nodes are reachable and support that version.
    */
   public Optional<String> obstacle() {
     var target = target();

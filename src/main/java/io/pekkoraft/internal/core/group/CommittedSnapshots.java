@@ -6,9 +6,9 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.util.Optional;
 
 /**
- * Gives a backup read access to the committed snapshots of a running peer. A snapshot is committed
- * once its file has been written completely and durably. The methods block, and throw an exception
- * if the disk fails.
+ * Gives a backup read access to the committed snapshots of a running peer. The file of a committed
+ * snapshot has been written completely and durably. The methods block, and throw an exception if
+ * the disk fails.
  */
 public interface CommittedSnapshots {
   /**

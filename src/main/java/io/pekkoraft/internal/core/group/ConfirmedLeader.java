@@ -26,7 +26,7 @@ public final class ConfirmedLeader {
 
   /**
    * Returns the status of the group's confirmed leader. The future fails with a {@link
-   * SnapshotException} if the group has no leader with a quorum in its term.
+   * SnapshotException} if the peers' replies show no leader with a quorum in its term.
    */
   public static CompletableFuture<RaftStatus> of(ActorSystem<?> system, String group) {
     var peers = new GroupPeers(system, group, PeerId.setOf());

@@ -38,26 +38,26 @@ record DeletionMarker(String group, ChecksummedFile file) {
    * group's terms and log indexes, because applications may use these numbers as fencing tokens.
    *
    * @param id the id of the deleted group, whose peers may still run on other nodes. It is {@link
-   *     GroupId#NONE} if the id is unknown, or if the whole group ran in an actor system that has
-   *     no connections to other nodes
+   *     GroupId#NONE} if the id is unknown, or if the group is assumed to have run entirely within
+   *     this JVM
    * @param highestNumber the highest term or log index of the deleted group that was stored on this
    *     node. It is 0 in a file that version 0.3.0 wrote
    */
   record DeletedGroup(GroupId id, long highestNumber) {}
 
   /**
-   * Returns the recorded information about the deleted group, or empty if no deletion of a group
-   * with this name was ever started on this node.
+   * Returns the recorded information about the deleted group, or empty if this node has no record
+   * of a deletion of a group with this name.
    */
   Optional<DeletedGroup> deletedGroup() {
     return read().map(DeletionMarker::parse);
   }
 
   /**
-   * Checks that no deletion of the group is unfinished on this node.
+   * Checks that the file records no unfinished deletion of the group.
    *
-   * @throws IllegalStateException if a deletion has started but not finished, so that part of the
-   *     group's data may be missing
+   * @throws IllegalStateException if the file records a deletion that has started but not finished,
+   *     so that part of the group's data may be missing
    */
   void requireNoUnfinishedDeletion() {
     if (read().filter(text -> text.startsWith(BEGUN)).isPresent()) {

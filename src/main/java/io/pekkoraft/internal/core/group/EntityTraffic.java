@@ -15,10 +15,10 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * Counts, by entity type, the writes of events and durable states that the application makes
- * through this library's Pekko Persistence plugins. One call of the journal counts as one write,
- * even if it contains several events. A write is counted on the node that sends it. The failures
- * and latencies are therefore those that the application sees, and the sum over all nodes counts
- * each write once. This class is thread-safe.
+ * through this library's Pekko Persistence plugins. A call that appends events to the journal
+ * counts as one write, even if it contains several events. A write is counted on the node that
+ * sends it. The failures and latencies are therefore those that the application sees, and the sum
+ * over all nodes counts each write once. This class is thread-safe.
  */
 public final class EntityTraffic implements Extension {
   private static final ExtensionKey<EntityTraffic> ID =
@@ -61,7 +61,7 @@ public final class EntityTraffic implements Extension {
             admitted -> new Counters(metrics.apply(admitted)));
   }
 
-  /** Returns the statistics of each entity type since the start of the actor system. */
+  /** Returns the statistics since the start of the actor system, by entity type. */
   public SortedMap<String, CommandStatistics> snapshot() {
     var snapshot = new TreeMap<String, CommandStatistics>();
     types.forEach((type, counters) -> snapshot.put(type, counters.snapshot()));

@@ -89,8 +89,8 @@ public final class ExplanationCollector {
   }
 
   /**
-   * Builds the explanation of a peer from its reply. Adds a problem if the peer has failed on this
-   * node, or otherwise if it does not respond.
+   * Builds the explanation of a peer from its reply. Adds a problem if {@link ExpectedPeers}
+   * reports a failure of the peer on this node, or otherwise if the peer does not respond.
    *
    * @param request the pending reply of the peer; empty if the peer cannot be reached
    */

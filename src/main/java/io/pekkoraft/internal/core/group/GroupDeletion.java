@@ -36,10 +36,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * (see {@code GroupFormation}).
  *
  * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
- * starting until all data is erased. Afterwards, the marker gives new founding members the id of
- * the deleted group, so that they can ignore that group's remaining peers. It also records the
- * deleted group's highest term or log index. The new group must start above that number, because
- * applications may use terms and indexes as fencing tokens.
+ * starting until all data is erased. Afterwards, the marker normally gives new founding members the
+ * id of the deleted group, so that they can ignore that group's remaining peers. It also records
+ * the deleted group's highest term or log index that was found on this node. The new group must
+ * start above that number, because applications may use terms and indexes as fencing tokens.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;
@@ -52,8 +52,8 @@ public final class GroupDeletion {
   /**
    * Prepares the deletion of the group to which {@code peers} belong.
    *
-   * @throws IllegalArgumentException if the group's name is invalid or reserved, or belongs to a
-   *     group that {@code ClusterRaft} manages
+   * @throws IllegalArgumentException if the group's name is invalid or reserved, or is known in
+   *     this actor system to belong to a group that {@code ClusterRaft} manages
    */
   public GroupDeletion(GroupPeers peers, PeerSettings settings) {
     PeerFactory.requireDeletable(peers.system(), peers.group());
@@ -90,9 +90,9 @@ public final class GroupDeletion {
   }
 
   /**
-   * Returns the peers whose data must be erased on this node, including peers that were removed
-   * from the group long ago but still have snapshots here, or events in the embedded journal (the
-   * built-in plugin that stores Raft logs on the local disk). This method blocks.
+   * Returns the peers whose data must be erased on this node. These can include peers that were
+   * removed from the group long ago but still have snapshots here, or events in the embedded
+   * journal (the built-in plugin that stores Raft logs on the local disk). This method blocks.
    */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);
@@ -125,8 +125,8 @@ public final class GroupDeletion {
   }
 
   /**
-   * Returns the information to record in the deletion marker. It includes what an earlier attempt
-   * has recorded, because that attempt may already have erased some journals.
+   * Returns the information to record in the deletion marker. It takes into account what an earlier
+   * attempt has recorded, because that attempt may already have erased some journals.
    */
   private DeletedGroup toRemember(List<Optional<Recovered>> journals) {
     var earlier = marker.deletedGroup().orElse(new DeletedGroup(GroupId.NONE, 0));
@@ -151,9 +151,9 @@ public final class GroupDeletion {
   }
 
   /**
-   * Returns true if the group ran entirely within this JVM: all its founding members have their
-   * data here, and this actor system has no connections to other nodes. No other node can then
-   * still run the group, so the marker does not need the group's id.
+   * Returns true if all founding members of the group have their data here, and this actor system
+   * has no connections to other nodes. The group is then assumed to have run entirely within this
+   * JVM, so the marker does not need the group's id.
    */
   private boolean isOfOneJvm(PeerIdentity identity, List<PeerIdentity> local) {
     var founders = identity.initialConfiguration();

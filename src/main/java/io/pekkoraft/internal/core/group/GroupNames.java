@@ -52,9 +52,9 @@ public final class GroupNames implements Extension {
   }
 
   /**
-   * Reserves a name for a machine group without checking for existing data. The caller must know
-   * that any data under this name in the node's journal belongs to a machine group. Returns false
-   * if a plain group has the name.
+   * Reserves a name for a machine group without checking for existing data. Any data under this
+   * name in the node's journal is assumed to belong to a machine group. Returns false if a plain
+   * group has the name.
    */
   public boolean takeWithData(String name) {
     return owners.computeIfAbsent(name, free -> Owner.PLACEMENT) == Owner.PLACEMENT;

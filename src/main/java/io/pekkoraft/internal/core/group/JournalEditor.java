@@ -23,10 +23,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  */
 public final class JournalEditor {
   /**
-   * The number of terms that a caller adds to the peer's term if the group may have lost log
-   * entries, as after the loss of a quorum. A new entry must never have the same index and term as
-   * a lost entry (§5.3). The number is large because the peer may not know the highest term that
-   * its group has reached.
+   * The number of terms that some recovery operations add to the peer's term if the group may have
+   * lost log entries, as after the loss of a quorum. A new entry must never have the same index and
+   * term as a lost entry (§5.3). The number is large because the peer may not know the highest term
+   * that its group has reached.
    */
   public static final long SKIPPED_TERMS = 1_000_000;
 

@@ -31,9 +31,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Supervises a <em>leader's actor</em>: an actor of the application that runs on a node only while
- * a peer on that node leads a given group. The public {@code LeaderActor} class creates one
- * supervisor for each such actor.
+ * Supervises a <em>leader's actor</em>: an actor of the application that is meant to run on a node
+ * only while a peer on that node leads a given group. The public {@code LeaderActor} class creates
+ * one supervisor for each such actor.
  *
  * <p>The supervisor runs the actor as its child during each {@link LeadershipPeriod} of any of the
  * group's peers in this actor system, regardless of who spawned the peer. It starts a new child
@@ -60,7 +60,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The leadership period for which the leader's actor should run, which is the period with the
-   * newest term. Empty if no local peer leads.
+   * newest term. Empty if {@link #leaderships} is empty.
    */
   private Optional<LeadershipPeriod> current = Optional.empty();
 
@@ -85,9 +85,10 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /**
    * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or stopped
-   * itself without failing. It is reported in {@link LeaderActorFailed#lastSuccess}. A leader on
-   * this node normally does not transfer its leadership to a follower on whose node the actor keeps
-   * failing, but it may do so if those failures happened in terms before {@code lastSuccess}.
+   * itself without failing. The value is updated when the actor terminates. It is reported in
+   * {@link LeaderActorFailed#lastSuccess}. A leader on this node normally does not transfer its
+   * leadership to a follower on whose node the actor keeps failing, but it may do so if those
+   * failures happened in terms before {@code lastSuccess}.
    */
   private Term lastSuccess = Term.ZERO;
 
@@ -232,9 +233,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   }
 
   /**
-   * Handles the termination of the leader's actor. A failed actor is restarted after a backoff. An
-   * actor that stopped itself without failing has completed its work, and is not started again in
-   * the same leadership period.
+   * Handles the termination of the leader's actor. A failed actor is restarted after a backoff if
+   * its leadership period continues. An actor that stopped itself without failing has completed its
+   * work, and is not started again in the same leadership period.
    */
   private Behavior<Object> onChildTerminated(Terminated terminated) {
     child = Optional.empty();

@@ -39,8 +39,9 @@ import scala.concurrent.ExecutionContextExecutor;
 /**
  * Routes the requests of a {@code RaftGroup} to the group's leader. If the leader is known, a
  * request is sent to it directly, on the caller's thread and without locking. If the leader is
- * unknown, or the direct attempt fails, a {@link RequestRetrier} takes over the request, searches
- * for the leader and retries.
+ * unknown, or the direct attempt fails, a {@link RequestRetrier} takes over the request. The
+ * retrier searches for the leader, and retries the request as far as the request's retry policy
+ * allows.
  *
  * <p>This class is thread-safe. The {@code RequestRetrier} is not, so the router's lock protects
  * it. Messages are sent and futures are completed after the lock is released, because serialization
@@ -182,8 +183,7 @@ public final class LeaderRouter {
    * avoids a thread switch.
    *
    * @param callback called once, with the result or the failure. The callback must not block. If
-   *     the leader is in this actor system, the callback may run on the thread of the leader's
-   *     actor
+   *     the leader is in this actor system, the callback may run on the leader's thread
    */
   public <R> void askWithCallback(
       Retry retry,
@@ -331,8 +331,8 @@ public final class LeaderRouter {
       if (status.isSuccess()) {
         callback.accept(status.getValue(), null);
         // Hand the failed request to the retrier on another thread. If the leader is in this actor
-        // system, this code may run on the thread of the leader's actor, which must not wait for
-        // the router's lock.
+        // system, this code may run on the leader's thread, which must not wait for the router's
+        // lock.
       } else {
         clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }

@@ -77,7 +77,7 @@ public final class MessageListeners implements Extension {
 
   /**
    * Wraps the network of the peer {@code self}, so that the listeners see each message that the
-   * peer sends, and so that messages to or from an isolated peer are dropped.
+   * peer sends, and so that such a message is dropped if its sender or its receiver is isolated.
    */
   PeerNetwork observeNetwork(String group, PeerId self, PeerNetwork network) {
     return network.filtered(

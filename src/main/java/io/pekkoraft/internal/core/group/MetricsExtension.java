@@ -9,8 +9,7 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * Creates the {@link RaftMetrics} of each peer in this actor system, using the factory that the
- * setting {@code pekko-raft.monitoring.metrics} selects. If the setting selects no factory, all
- * measurements are discarded.
+ * setting {@code pekko-raft.monitoring.metrics} selects.
  */
 public final class MetricsExtension implements Extension {
   private static final ExtensionKey<MetricsExtension> ID =

@@ -38,9 +38,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  * #fromSnapshot} or {@link #fromLog}.
  *
  * @param founders the initial configuration of the new group
- * @param former the id of the group that the new group replaces, or {@link GroupId#NONE} if there
- *     is no such group or the new group is restored from a backup; see {@link
- *     PeerIdentity#formerGroup}
+ * @param former the id of the group that the new group replaces, provided that the caller knows
+ *     this id. It is {@link GroupId#NONE} if there is no such group or the new group is restored
+ *     from a backup; see {@link PeerIdentity#formerGroup}
  */
 public record NewGroup(String name, GroupId id, Configuration founders, GroupId former) {
 

@@ -38,7 +38,7 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  * The Pekko Streams source of a subscription to a group's notifications. A notification contains
  * the values that the state machine published while it applied one command.
  *
- * <p>Each materialization starts a {@link SubscriberActor}, which fetches the next page of
+ * <p>Each materialization normally starts a {@link SubscriberActor}, which fetches the next page of
  * notifications when the stream has demand and has emitted the previous page. The values are
  * deserialized one notification at a time, on the stream's thread. The subscription is
  * <em>open</em> once the group has answered the actor's initial request. The materialized value
@@ -79,8 +79,8 @@ public final class NotificationSource<T>
     var logic = new Logic();
     // Subscribe here rather than in preStart, which runs later. SubscriptionRegistry must know of
     // the subscription when the stream's run() returns. If the subscription has no start index, the
-    // registry then delays newly proposed commands until the subscription is open, so that the
-    // subscriber does not miss their notifications.
+    // registry then normally delays newly proposed commands until the subscription is open, so that
+    // the subscriber does not miss their notifications.
     logic.subscribe(start.get());
     return Pair.create(logic, logic.opened.copy());
   }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Writes to the journal and the snapshots in the data directory ({@code pekko-raft.data-dir}, which
  * holds a node's stored data) of a node that is not running, for example to restore a backup or to
  * recover a group that has lost its quorum. An instance runs a small actor system of its own until
- * it is closed. All methods block.
+ * it is closed. The methods block.
  */
 public final class OfflineNode implements FounderStorage {
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);

@@ -59,12 +59,12 @@ import org.jspecify.annotations.Nullable;
  * Keeps track of the Raft peers that run in this actor system, and delivers messages to peers on
  * any node.
  *
- * <p>Peers and clients address a peer by its group name and peer id rather than by an {@code
- * ActorRef}, so that the address survives a restart of the peer. The registry sends a message for a
- * local peer directly to that peer's actor, and passes a message for a remote peer to this actor
- * system's {@link RaftNode}, which maintains the connections to other nodes. The registry also
- * prevents two instances of one peer from running at once, and asks the local leaders to transfer
- * leadership during coordinated shutdown.
+ * <p>Peers and clients normally address a peer by its group name and peer id rather than by an
+ * {@code ActorRef}, so that the address survives a restart of the peer. The registry sends a
+ * message for a local peer directly to that peer's actor, and passes a message for a remote peer to
+ * this actor system's {@link RaftNode}, which maintains the connections to other nodes. The
+ * registry also prevents two instances of one peer from running at once, and normally asks the
+ * local leaders to transfer leadership during coordinated shutdown.
  */
 public final class PeerRegistry implements Extension, LocalPeers {
   private static final ExtensionKey<PeerRegistry> ID = new ExtensionKey<>(PeerRegistry::new);
@@ -87,9 +87,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /**
    * For each group with a running local peer, the id of an earlier group of the same name that was
    * deleted on this node, or {@link GroupId#NONE}. The deleted group may still have peers on other
-   * nodes. While the local peer waits to bootstrap the new group, this node's client requests carry
-   * the deleted group's id, so that those peers do not answer them. The id is set only if the local
-   * peer is one of the initial peers, which bootstrap the new group.
+   * nodes. While the local peer waits to bootstrap the new group, this node's client requests
+   * normally carry the deleted group's id, so that those peers do not answer them. The id is set
+   * only if the local peer is one of the initial peers, which bootstrap the new group.
    */
   private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
 
@@ -448,7 +448,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /**
    * Notifies the peers in {@code stopping} that they are about to be stopped, so that a leader
    * among them can transfer its leadership. The result completes when each of these peers no longer
-   * leads, has abandoned the transfer, or has not replied within {@code timeout}.
+   * leads, has given up on transferring its leadership, or has not replied within {@code timeout}.
    */
   public CompletionStage<Done> prepareToStop(
       String group, SortedSet<PeerId> stopping, Duration timeout) {

@@ -44,8 +44,8 @@ public final class PeerStorage {
   private static final int SNAPSHOT_SYNC_BYTES = 1 << 20;
 
   /**
-   * The ratio of pause time to write time while a snapshot is written. With a ratio of 1, half of
-   * the disk's time is left for the journal.
+   * The ratio of pause time to write time while a peer writes a snapshot of its own state. With a
+   * ratio of 1, half of the disk's time is normally left for the journal.
    */
   private static final int SNAPSHOT_PAUSE_FACTOR = 1;
 

@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.Extension;
  * <p>A subscription that starts "from now on" first has to ask the group for its current log index.
  * A command that the application proposes right after subscribing could overtake that request, and
  * the subscriber would miss the values that the command publishes. Such a command is therefore
- * delayed until the group has answered and the subscription is open.
+ * normally delayed until the group has answered and the subscription is open.
  */
 public final class SubscriptionRegistry implements Extension {
   private static final ExtensionKey<SubscriptionRegistry> ID =

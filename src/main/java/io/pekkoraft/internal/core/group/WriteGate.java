@@ -11,10 +11,11 @@ import java.util.Optional;
  * and to the groups of {@code ClusterRaft}. Reads are not blocked. This class is thread-safe.
  *
  * <p>It is not enough for the leaders on closed nodes to reject writes. A node that was down when
- * the cluster was closed is still open when it returns, and one of its peers could be elected. A
- * peer on a closed node therefore sends messages only to the peers of the nodes that were closed
- * together with its own. If these peers are a majority of their group, no peer on an open node can
- * collect a quorum of votes or acknowledgements.
+ * the cluster was closed may still be open when it returns, and one of its peers could be elected.
+ * The caller of {@link #close} can therefore list the peers of all nodes that are closed together,
+ * and the peers on this node then send messages only to the listed peers. If the listed peers are a
+ * majority of their group, no peer on an open node can collect a quorum of votes or
+ * acknowledgements.
  */
 public final class WriteGate {
   private static final State OPEN = new State(Optional.empty(), List.of());

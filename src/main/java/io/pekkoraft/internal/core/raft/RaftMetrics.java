@@ -10,8 +10,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * tracing library. Each peer calls its own instance from its actor, so the methods must not block.
  * Durations are in nanoseconds. Methods that are not overridden do nothing.
  *
- * <p>The setting {@code pekko-raft.monitoring.metrics} selects the {@link Factory} that creates the
- * instances: either the built-in factory for Micrometer, or a factory given by its class name.
+ * <p>The setting {@code pekko-raft.monitoring.metrics} can select a {@link Factory} that creates
+ * the instances: the built-in factory for Micrometer, or a factory given by its class name.
  */
 public interface RaftMetrics {
   /** An implementation that ignores all measurements. */
@@ -52,7 +52,7 @@ public interface RaftMetrics {
     /**
      * Called when a write of events or of a durable state has completed, successfully or not.
      *
-     * @param nanos the time since the write was sent
+     * @param nanos the time since the write was started
      * @param hasFailed true if the write was rejected, failed or timed out
      */
     void completed(long nanos, boolean hasFailed);
@@ -65,7 +65,10 @@ public interface RaftMetrics {
    */
   default void proposed(int bytes) {}
 
-  /** Called when this peer, as the leader, has rejected a command or a session request. */
+  /**
+   * Called when this peer, as the leader, has rejected a command or a session request for one of
+   * the reasons in {@link ProposalsRefused.Reason}.
+   */
   default void refused(ProposalsRefused.Reason reason) {}
 
   /**

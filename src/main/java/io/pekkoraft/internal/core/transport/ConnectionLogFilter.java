@@ -57,8 +57,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
 
   /**
    * Allows warnings for 200 ms from the first warning, and then suppresses warnings until one
-   * minute after that first warning. The connections to an unreachable node fail at almost the same
-   * time, so the 200 ms let one warning for each of them through.
+   * minute after that first warning. The 200 ms let the warnings of several connections through if
+   * these connections fail at almost the same time.
    */
   static final class RateLimiter {
     private static final long ALLOWED_NANOS = Duration.ofMillis(200).toNanos();

@@ -52,10 +52,10 @@ public interface LocalPeers {
 
   /**
    * Returns the id of an earlier group with the given name that was deleted on this node. The id is
-   * returned only while this node's peer is waiting to bootstrap a new group with that name.
-   * Otherwise the result is {@link GroupId#NONE}. The client requests that this node sends normally
-   * carry this id, so that a remaining peer of the deleted group on another node does not answer
-   * them.
+   * returned only while this node's peer is still starting, for example while it waits to bootstrap
+   * a new group with that name. Otherwise the result is {@link GroupId#NONE}. The client requests
+   * that this node sends normally carry this id, so that a remaining peer of the deleted group on
+   * another node does not answer them.
    */
   default GroupId deletedGroupIdOf(String group) {
     return GroupId.NONE;

@@ -42,7 +42,7 @@ public sealed interface NodeMessage {
    */
   record RequestId(long requesterUid, long number) {}
 
-  /** A request to another node, which that node answers with a {@link Reply}. */
+  /** A request to another node, which that node normally answers with a {@link Reply}. */
   sealed interface NodeRequest extends NodeMessage {
     /**
      * The maximum timeout of a request. It is limited because Pekko's scheduler rejects very long
@@ -75,9 +75,9 @@ public sealed interface NodeMessage {
    *
    * @param groupId the id that the sending node expects the group to have, or {@link GroupId#NONE}
    *     if a group with any id may answer. The id distinguishes groups that have the same name
-   * @param deletedGroupId the id of an earlier group with the same name that the sending node has
-   *     deleted and is waiting to replace with a new group, or {@link GroupId#NONE} if there is no
-   *     such group. The deleted group must not answer
+   * @param deletedGroupId the id of an earlier group that had the same name and that the sending
+   *     node has deleted. That group must not answer. The value is {@link GroupId#NONE} if the
+   *     request does not exclude such a group
    * @param request the request, serialized by {@code ClientMessageFormat}
    */
   record ClientRequest(
@@ -122,7 +122,7 @@ public sealed interface NodeMessage {
   }
 
   /**
-   * Checks whether a node is reachable. The receiving node answers with a {@link Pong}.
+   * Checks whether a node is reachable. The receiving node normally answers with a {@link Pong}.
    *
    * @param uid the uid of the sending node, which changes when that node restarts
    * @param sentAt the time at which the ping was sent, in nanoseconds on the sender's monotonic

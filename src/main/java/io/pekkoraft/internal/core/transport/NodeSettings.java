@@ -15,7 +15,7 @@ import java.util.List;
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
  *     nodes answer slowly; never less than {@code unreachableAfter}
- * @param shutdownTimeout the maximum time that a node which is shutting down takes to answer the
+ * @param shutdownTimeout the time that a node which is shutting down is given to answer the
  *     requests that it has already received
  * @param maxPending the maximum number of requests of one kind in flight. For example, requests to
  *     other nodes and requests from other nodes are counted separately

@@ -11,8 +11,9 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Sends messages to other nodes and receives messages from them. {@code RaftNode} uses one
- * transport for the traffic of all Raft groups in an actor system. The production implementation is
- * {@code TcpTransport}; simulations and tests can substitute their own.
+ * transport for the traffic of all Raft groups in an actor system. In production, {@code
+ * TcpTransport} carries the messages; simulations and tests can substitute their own
+ * implementation.
  *
  * <p>Messages may be lost, delayed, duplicated or reordered, but their content arrives unchanged.
  * Implementations must be thread-safe.
@@ -75,12 +76,12 @@ public interface NodeTransport {
   /**
    * Sends a message without waiting for a reply.
    *
-   * @param bytes the approximate size of the message's content, which also determines its priority.
+   * @param bytes the approximate size of the message's content, which can also affect its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
    *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 waits
    *     in the same queue as each {@link NodeMessage.NodeRequest}, and so does not overtake these
-   *     requests. The reply to that ping then shows that the earlier requests are no longer in
-   *     transit
+   *     requests. The reply to that ping then normally shows that the earlier requests are no
+   *     longer in transit
    */
   void send(Address node, NodeMessage message, int bytes);
 

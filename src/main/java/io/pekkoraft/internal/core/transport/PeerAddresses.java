@@ -36,8 +36,8 @@ import org.apache.pekko.actor.Address;
  * through a discovered peer may normally send requests only to that peer's group.
  *
  * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
- * peers. A client becomes <em>active</em> with its first message, and from then on is among the
- * nodes that the failure detector pings.
+ * peers. A client becomes <em>active</em> with its first message, and is then among the nodes that
+ * the failure detector pings, for as long as a locator lists it.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
@@ -152,7 +152,7 @@ public final class PeerAddresses {
 
   /**
    * Returns the node with the given address string, or empty if that node runs no discovered member
-   * of any group.
+   * of any group as of the last {@link #refresh}.
    */
   public Optional<Address> discoveredNode(String address) {
     return Optional.ofNullable(discoveredNodes.get(address));
@@ -231,9 +231,10 @@ public final class PeerAddresses {
   }
 
   /**
-   * Returns the node with the given address string if a locator names it as a possible node of
-   * peers or as a client, or if the node runs an announced peer. Otherwise returns empty. As a side
-   * effect, a client becomes active, so that {@link #nodes()} includes it.
+   * Returns the node with the given address string if, as of the last {@link #refresh}, a locator
+   * names it as a possible node of peers or as a client, or the node runs an announced peer.
+   * Otherwise returns empty. As a side effect, a client becomes active, so that {@link #nodes()}
+   * includes it.
    */
   public Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));

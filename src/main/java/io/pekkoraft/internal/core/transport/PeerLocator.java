@@ -36,9 +36,10 @@ public interface PeerLocator {
   }
 
   /**
-   * Returns true if the group runs a state machine of the application and cannot be expected to
-   * serve requests. Either the group is still being bootstrapped, or the application has registered
-   * the state machine on too few nodes for a quorum. The node's health checks ignore such a group.
+   * Returns true if, according to this locator, the group runs a state machine of the application
+   * and cannot be expected to serve requests. Either the group is still being bootstrapped, or the
+   * application has registered the state machine on too few of the group's nodes for a quorum. The
+   * node's health checks ignore such a group.
    */
   default boolean isInactive(String group) {
     return false;

@@ -26,11 +26,11 @@ public abstract class AdminDirectives extends AllDirectives {
   /**
    * Matches a POST request that counts as a change, records the request in the {@link AuditLog},
    * and runs {@code inner} if the request is authorized. If an admin token is configured under
-   * {@code pekko-raft.http}, a request without that token is rejected with status 401.
+   * {@code pekko-raft.http}, a request without that token is rejected, normally with status 401.
    *
    * <p>The route must be served with an {@link AdminGuard}, as it is when {@link RaftHttp} binds
-   * it. Without a guard, the token cannot be checked, and every request to this route is answered
-   * with status 500.
+   * it. Without a guard, the token cannot be checked, and every POST request to this route is
+   * answered with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
     return adminPost(AuditLog.WITH_BODY, inner);

@@ -14,8 +14,8 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Decides whether an HTTP server accepts an admin request, which is a request that changes
- * something or reads the application's data. The decision depends on the server's admin token (a
+ * Decides whether an HTTP server accepts an admin request, such as a request that changes something
+ * or reads the application's data. The decision depends mainly on the server's admin token (a
  * secret that is configured under {@code pekko-raft.http}) and on whether the server is read-only.
  *
  * <p>The server wraps its routes with {@link #around}, which rejects nothing itself, but attaches
@@ -101,8 +101,8 @@ final class AdminGuard extends AllDirectives {
   }
 
   /**
-   * Checks a request that reads the application's data. Returns the error response if the request
-   * must be rejected, or empty if it is allowed.
+   * Checks a request that does not count as a change, such as a read of the application's data.
+   * Returns the error response if the request must be rejected, or empty if it is allowed.
    */
   static Optional<HttpProblem> refusalToRead(HttpRequest request) {
     return request
@@ -156,8 +156,8 @@ final class AdminGuard extends AllDirectives {
   }
 
   /**
-   * The secret that admin requests must present. Only its SHA-256 digest is stored, and digests are
-   * compared in constant time.
+   * The secret that admin requests must present. This class stores only its SHA-256 digest, and
+   * compares digests in constant time.
    */
   static final class AdminToken {
     /**

@@ -50,7 +50,8 @@ import org.slf4j.LoggerFactory;
  *       a standby (a copy of the data that is kept up to date from the archive) can take over. The
  *       client repeats the request until the response reports completion.
  *   <li>{@code open} lets a closed cluster accept writes again. The body is {@code {"force"?}}.
- *       Without {@code force}, the status is 409 if a standby has been promoted to a new cluster.
+ *       Without {@code force}, the status is normally 409 if a standby has been promoted to a new
+ *       cluster.
  * </ul>
  */
 final class ArchiveRoute extends AdminDirectives {

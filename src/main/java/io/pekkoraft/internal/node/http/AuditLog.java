@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs the admin requests that ask for a change, a backup or an export, including requests that
- * {@link AdminGuard} rejects. The name of the logger is {@code io.pekkoraft.audit}. Each request
- * produces two lines with the same request number: the first has the sender and the request, and
- * the second has the response status.
+ * {@link AdminGuard} rejects. The name of the logger is {@code io.pekkoraft.audit}. A request
+ * normally produces two lines with the same request number: the first has the sender and the
+ * request, and the second has the response status.
  */
 final class AuditLog extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");
@@ -68,9 +68,9 @@ final class AuditLog extends AllDirectives {
   }
 
   /**
-   * Returns the path and query of the request, followed by its body if this log records bodies. The
-   * body of a request that {@link AdminGuard} rejects is omitted, because an unauthorized client
-   * could otherwise fill the log.
+   * Returns the path and query of the request, followed by its body (up to a size limit) if this
+   * log records bodies. The body of a request that {@link AdminGuard} rejects is omitted, because
+   * an unauthorized client could otherwise fill the log.
    */
   private String describe(HttpRequest request) {
     var uri = request.getUri();

@@ -36,8 +36,9 @@ final class CrossOriginGuard extends AllDirectives {
   }
 
   /**
-   * Returns true if the origin has the same host and port as the request's {@code Host} header. The
-   * scheme of the origin is ignored, because a proxy may terminate TLS.
+   * Returns true if the host and port in the origin have the same text as the request's {@code
+   * Host} header, ignoring case. The scheme of the origin is ignored, because a proxy may terminate
+   * TLS.
    */
   private static boolean isSameHost(String origin, HttpRequest request) {
     var host = header(request, "Host").orElse("");

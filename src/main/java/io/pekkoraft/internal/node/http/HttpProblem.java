@@ -23,8 +23,8 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * An HTTP error response in the Problem Details format (RFC 9457). The library's routes report
- * their errors in this format.
+ * An HTTP error response in the Problem Details format (RFC 9457). The library's routes normally
+ * report their errors in this format.
  *
  * @param detail a description of what has happened and of what the client can do about it
  * @param headers the response headers that belong to the status, such as {@code Allow} or {@code
@@ -57,7 +57,8 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
   }
 
   /**
-   * Creates a problem with status 503, for a request that had no effect and can safely be retried.
+   * Creates a problem with status 503, normally for a request that had no effect and can safely be
+   * retried.
    */
   public static HttpProblem unavailable(String detail) {
     return of(StatusCodes.SERVICE_UNAVAILABLE, detail);

@@ -75,8 +75,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *
  * <p>A row key is a list of parts, such as a customer and an order number. The {@code rows} route
  * returns the rows whose first key parts equal the list {@code "within"}, and whose next key part
- * starts with {@code "prefix"}. In that route, {@code "after"} is the paging token from the
- * previous page. See {@link ProjectionReader#rows} for details.
+ * starts with {@code "prefix"} (or equals it, for a number or an instant). In that route, {@code
+ * "after"} is the paging token from the previous page. See {@link ProjectionReader#rows} for
+ * details.
  */
 final class ProjectionsRoute extends AdminDirectives {
   private final ProjectionAdmin admin;

@@ -268,8 +268,9 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Starts the peers that a membership change adds to the group. Starts no peer if the change is
-   * based on an outdated configuration, because the change will then be rejected.
+   * Calls {@link #spawn} to start the peers that a membership change adds to the group. Starts no
+   * peer if the change is based on an outdated configuration, because the change will then be
+   * rejected.
    */
   private CompletionStage<Done> spawnNewPeers(
       VersionedConfiguration current, MembershipChange change) {

@@ -88,10 +88,10 @@ public final class EntityReader {
   }
 
   /**
-   * Returns the sorted names of all namespaces in the store, except the default namespace. The
-   * store normally keeps the last sequence number of a deleted entity, so that its numbering can
-   * continue. A namespace whose entities are all deleted remains listed as long as the store keeps
-   * such a number for any of them.
+   * Returns the sorted names of the application's namespaces in the store, except the default
+   * namespace. The store normally keeps the last sequence number of a deleted entity, so that its
+   * numbering can continue. A namespace whose entities are all deleted remains listed as long as
+   * the store keeps such a number for any of them.
    */
   public CompletionStage<List<String>> namespaces() {
     return forCaller(IdListing.namespaces(client, timeout));
@@ -170,9 +170,9 @@ public final class EntityReader {
   }
 
   /**
-   * Returns a payload as JSON if it was written by one of Pekko's Jackson serializers, and empty
-   * otherwise. The payload's class does not have to be on the class path. Throws an unchecked
-   * exception if the payload is malformed or exceeds 32 MiB uncompressed.
+   * Returns a payload as JSON if it was written by one of Pekko's Jackson serializers that this
+   * node has configured, and empty otherwise. The payload's class does not have to be on the class
+   * path. Throws an unchecked exception if the payload is malformed or exceeds 32 MiB uncompressed.
    */
   public Optional<JsonNode> json(StoredPayload stored) {
     return codec.json(StoredValues.payloadOf(stored));

@@ -16,9 +16,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * HTTP routes use this class. It works on any node of the cluster, and is thread-safe.
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically. An operator can use
- * this class to intervene, for example to empty a node before removing it. A node counts as lost
- * when it has not responded for {@code pekko-raft.placement.lost-after}, provided that a majority
- * of the nodes with replicas still responds.
+ * this class to intervene, for example to empty a node before removing it. A node normally counts
+ * as lost when it has not responded for {@code pekko-raft.placement.lost-after}, provided that a
+ * majority of the nodes with replicas still responds.
  *
  * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. Except for
  * {@link #recover}, the methods that make a change return a stage that fails with a {@link
@@ -64,7 +64,7 @@ public final class PlacementAdmin {
 
   /**
    * Moves all replicas of a node to other nodes, so that the node can be stopped permanently. When
-   * all replicas have moved, {@link #status} shows the node as {@link
+   * all replicas have moved, {@link #status} normally shows the node as {@link
    * PlacementStatus.State#DRAINED}. Until the node is stopped, it can still read and write through
    * the other nodes.
    *
@@ -126,24 +126,26 @@ public final class PlacementAdmin {
    * pekko-raft.placement.lost-after}. No write is lost, and the node may still return later.
    *
    * @return a stage that completes when the change is stored. It fails with an {@link
-   *     IllegalArgumentException} if there is no such node, or if the node still responds
+   *     IllegalArgumentException} if there is no such node, or if the node still responds and has
+   *     every data directory that the placement lists for it
    */
   public CompletionStage<Done> declareLost(String node) {
     return operations.recovery().declareLost(Objects.requireNonNull(node, "node must not be null"));
   }
 
   /**
-   * Plans a recovery from the permanent loss of nodes. The plan lists the groups that have lost
-   * their quorum, and the best remaining replica of each group. This method changes nothing and
-   * needs no quorum. Pass the plan's id to {@link #recover} to execute it.
+   * Plans a recovery from the permanent loss of nodes. The plan normally lists all groups that have
+   * lost their quorum, and the best remaining replica of each group. This method changes nothing
+   * and needs no quorum. Pass the plan's id to {@link #recover} to execute it.
    *
    * @param lostNodes the names of the nodes whose data is permanently lost. They must include every
    *     node with a data directory that does not respond, unless an earlier recovery has already
    *     named that node
    * @return the plan. The stage fails with an {@link IllegalArgumentException} if such a node is
-   *     missing from {@code lostNodes}, or if a named node is unknown or still responds. It fails
-   *     with an {@link IllegalStateException} if a remaining replica of an affected group does not
-   *     respond
+   *     missing from {@code lostNodes}, if a named node is unknown, or if a named node still
+   *     responds and has every data directory that the placement lists for it. The stage normally
+   *     fails with an {@link IllegalStateException} if a remaining replica of an affected group
+   *     does not respond
    */
   public CompletionStage<RecoveryPlan> planRecovery(Set<String> lostNodes) {
     return operations.recovery().plan(Set.copyOf(lostNodes));
@@ -151,9 +153,9 @@ public final class PlacementAdmin {
 
   /**
    * Executes a plan from {@link #planRecovery}, so that each group in the plan continues from the
-   * replica that the plan has chosen. <b>Acknowledged writes that are missing from the chosen
-   * replicas are lost.</b> The nodes in {@code lostNodes} must never be started with their old data
-   * directories again.
+   * replica that the plan has chosen, if the group has a replica left. <b>Acknowledged writes that
+   * are missing from the chosen replicas are lost.</b> The nodes in {@code lostNodes} must never be
+   * started with their old data directories again.
    *
    * @param planId the {@link RecoveryPlan#id} of the plan for {@code lostNodes}
    * @return a stage that completes when the decision is stored, which is shortly before the groups

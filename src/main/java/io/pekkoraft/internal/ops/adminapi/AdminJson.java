@@ -63,8 +63,9 @@ public final class AdminJson {
   }
 
   /**
-   * A Jackson mix-in that adds the results of the derived methods of {@link ClusterStatus} and its
-   * parts to the JSON, because web pages and scripts cannot call those methods.
+   * A Jackson mix-in that adds derived values, such as {@code summary}, to the JSON of {@link
+   * ClusterStatus} and its parts, because web pages and scripts cannot call the methods that
+   * compute these values.
    */
   private interface StatusMixIn {
     @JsonProperty

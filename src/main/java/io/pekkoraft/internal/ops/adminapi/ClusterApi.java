@@ -16,7 +16,7 @@ public interface ClusterApi {
    * A request to delete a machine group, which is a Raft group that runs an application's state
    * machine on nodes that the library chooses.
    *
-   * @param inUse whether to delete the group even if it is in use, that is, if a running node has
+   * @param inUse whether to delete the group even if it is in use, that is, if a reachable node has
    *     initialized its state machine with {@code ClusterRaft.init}
    */
   record DeleteGroupRequest(String group, boolean inUse) {}

@@ -38,10 +38,10 @@ import java.util.stream.Collectors;
  * @param lastBackup the last complete backup, as returned by {@code Backups.last}
  * @param archive the status of the archive (the continuous backup), as returned by {@code
  *     Backups.archive}
- * @param problems the problems that were found. The problems of nodes come before the problems of
- *     groups and peers that they may cause. The list is not sorted by severity. A problem that a
- *     peer has in several groups is listed once. A peer's problem is omitted if a problem of its
- *     node explains it
+ * @param problems the problems that were found. The problems of nodes normally come before the
+ *     problems of groups and peers that they may cause. The list is not sorted by severity. A
+ *     problem that a peer has in several groups is listed once. A peer's problem is omitted if a
+ *     problem of its node explains it
  */
 public record ClusterStatus(
     Instant time,
@@ -103,9 +103,9 @@ public record ClusterStatus(
    * The status of one node. Nodes without a data directory, which hold no replicas, are included.
    *
    * @param name the node's {@code pekko-raft.placement.node-name}. A node that the placement does
-   *     not know may instead be named after the id of one of its peers
+   *     not know may instead be named after its address or the id of one of its peers
    * @param down true if the node does not respond although the cluster still expects it to run. The
-   *     value is false for a node without replicas that has left the cluster gracefully
+   *     value is normally false for a node without replicas that has left the cluster gracefully
    * @param replicas the number of replicas on the node, excluding a replica of the placement group
    * @param leaders how many of these replicas are the leaders of their groups
    * @param whyNoReplica an explanation, in full sentences, of why the node holds no replica
@@ -192,8 +192,8 @@ public record ClusterStatus(
 
     /**
      * Returns true if the group is available, but its healthy replicas do not form a quorum, and at
-     * least one of the other replicas has a full disk. The group then serves only reads and
-     * requests that delete data.
+     * least one of the other replicas has a full disk. The group then normally serves only reads
+     * and requests that delete data.
      */
     public boolean refusesWrites() {
       return state != GroupState.UNAVAILABLE
@@ -202,8 +202,8 @@ public record ClusterStatus(
     }
 
     /**
-     * Returns true if the group can commit writes, which requires that its leader makes progress
-     * and that a quorum has free disk space.
+     * Returns true if the group appears able to commit writes: its leader makes progress, and the
+     * group does not {@linkplain #refusesWrites refuse writes} because of full disks.
      */
     public boolean isProgressing() {
       return leaderProgressing && !refusesWrites();
@@ -229,7 +229,7 @@ public record ClusterStatus(
   }
 
   /**
-   * The write traffic of one entity type during the last 10 seconds.
+   * The write traffic of one entity type during approximately the last 10 seconds.
    *
    * @param perSecond the number of writes per second by persistent actors of this type
    * @param failuresPerSecond the number of these writes per second that have failed
@@ -249,8 +249,8 @@ public record ClusterStatus(
 
   /**
    * Returns the overall health of the cluster. Problems whose {@link Problem.Severity severity} is
-   * below {@code ERROR}, and the problems of individual peers, affect the result only if they
-   * change the {@link GroupState} of a group.
+   * below {@code ERROR}, and the problems of individual peers, affect the result only indirectly,
+   * for example by changing the {@link GroupState} of a group.
    */
   public Condition condition() {
     if (!problems(Problem.Kind.CLUSTER_SPLIT).isEmpty()) {

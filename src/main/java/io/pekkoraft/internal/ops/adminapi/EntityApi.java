@@ -16,8 +16,8 @@ import java.util.Set;
  * The request and response bodies of the admin routes that read, delete and repair the entities in
  * the event store (the replicated journal).
  *
- * <p>Results are returned in pages. As long as a page has a {@code next} value, the client repeats
- * its request with that value as {@code after} or {@code from}, even if the page was empty.
+ * <p>Many results are returned in pages. As long as a page has a {@code next} value, the client
+ * repeats its request with that value as {@code after} or {@code from}, even if the page was empty.
  *
  * <p>Ids, prefixes and tags are relative to the request's {@code namespace}, which separates the
  * entities of different tenants. A request without a namespace uses the default namespace.

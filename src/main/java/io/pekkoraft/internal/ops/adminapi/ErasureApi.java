@@ -16,15 +16,16 @@ public interface ErasureApi {
    * store retains deleted events for the projections that have not processed them yet. Each node
    * therefore waits for the projections before it starts erasing.
    *
-   * @param id a new id for each erasure. Repeating a request with the same id does not start
-   *     another erasure
+   * @param id a new id for each erasure. Repeating a request with the same id normally does not
+   *     start another erasure
    * @param namespace the namespace of {@code entity}, which identifies its tenant, or empty for the
    *     default namespace
-   * @param entity the persistence id of a deleted entity, to wait only until the projections have
-   *     processed that entity's events. Other deleted data is erased too, unless the store still
-   *     retains it. If empty, the erasure waits for all deleted events
-   * @param force whether to proceed without waiting for the projections. A projection then never
-   *     receives the deleted events that it has not processed yet
+   * @param entity the persistence id of a deleted entity. The erasure then waits for the
+   *     projections to process only that entity's events. Other deleted data is erased too, unless
+   *     the store still retains it. If the value is empty, the erasure waits for the projections to
+   *     process all deleted events
+   * @param force whether to proceed without waiting for the projections. A projection may then miss
+   *     deleted events that it has not processed yet
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   record ErasureRequest(
@@ -39,9 +40,9 @@ public interface ErasureApi {
     ERASED,
     ERASING,
     /**
-     * The node is not working on this request, for example because it is down or has restarted.
-     * Even without a request, a running node normally erases deleted data within the time {@code
-     * pekko-raft.event-store.erase-within}.
+     * The node is not known to be working on this request, for example because it is down or has
+     * restarted. Even without a request, a running node normally erases deleted data within the
+     * time {@code pekko-raft.event-store.erase-within}.
      */
     ABSENT
   }

@@ -60,8 +60,8 @@ public interface GroupApi {
   }
 
   /**
-   * A request that all peers skip a committed command that none of them can apply. Each voter must
-   * confirm that it has not applied the command.
+   * A request that all peers skip a committed command that none of them can apply. Each voter that
+   * is not in {@code without} must confirm that it has not applied the command.
    *
    * @param without the voters that are permanently lost, and whose confirmation is therefore not
    *     required

@@ -116,11 +116,11 @@ public final class ClusterErasure {
    * Starts an erasure on all nodes, and polls their progress until no node is working on it any
    * more.
    *
-   * @return a future that completes when all nodes have erased the data. It fails with an {@link
-   *     IllegalStateException} if some nodes have not erased the data and none of them is working
-   *     on the request, for example because they are down. It fails with a {@link
-   *     TimeoutException}, whose message states what the nodes are waiting for, if the timeout
-   *     expires
+   * @return a future that completes when all nodes have erased the data, and the archive, if there
+   *     is one, has recorded the erasure. It fails with an {@link IllegalStateException} if some
+   *     nodes have not erased the data and none of them is working on the request, for example
+   *     because they are down. It fails with a {@link TimeoutException}, whose message states what
+   *     the nodes are waiting for, if the timeout expires
    */
   public CompletableFuture<Done> erase(
       ErasureRequest request, Duration timeout, Executor executor) {

@@ -19,15 +19,15 @@ import java.util.Optional;
  *
  * <p>An early erasure only costs extra work, whereas a late erasure misses the promised deadline.
  * The {@link ErasureSchedule} therefore uses the earliest deletion time that the wall clock or the
- * monotonic clock suggests, while the alert for a missed deadline ignores clock jumps. For example,
- * if the time jumps 8 days ahead an hour after a deletion, the node erases immediately, but does
- * not report that it has missed a deadline of 7 days.
+ * monotonic clock suggests, while the alert for a missed deadline ignores later clock jumps. For
+ * example, if the time jumps 8 days ahead an hour after a deletion, the node erases immediately,
+ * but does not report that it has missed a deadline of 7 days.
  *
- * <p>If a deletion's timestamp is in the future, its age is <em>unknown</em>. The deadline may then
- * be near, so the node assumes a deletion time that makes the erasure due within minutes (see
- * {@link ErasureSchedule#assumedDeletionTime}). If {@link ClusterClock} did not trust the time at
- * which a deletion happened, for example just after a clock jump, the event store deliberately
- * records a future timestamp to cause such an early erasure.
+ * <p>If a deletion's timestamp is in the future by more than the tolerated clock skew, its age is
+ * <em>unknown</em>. The deadline may then be near, so the node assumes a deletion time that makes
+ * the erasure due within minutes (see {@link ErasureSchedule#assumedDeletionTime}). If {@link
+ * ClusterClock} did not trust the time at which a deletion happened, for example just after a clock
+ * jump, the event store may deliberately record a future timestamp to cause such an early erasure.
  *
  * @param pending the wall-clock timestamps of the deletions, as recorded by the event store
  * @param firstSeenAt when the node first saw a deletion that it has not erased yet
@@ -36,8 +36,8 @@ import java.util.Optional;
  *     jumps are measured from this value
  * @param deletedAt the deletion's timestamp converted to the monotonic clock, which later clock
  *     jumps do not affect. The alert uses this value
- * @param ageUnknownSince when the node first saw a deletion whose age is unknown, or empty if there
- *     is no such deletion
+ * @param ageUnknownSince when the node first saw a deletion whose age is unknown, or empty if it
+ *     has seen no such deletion
  * @param earliestDeletedAt the earliest deletion time that either clock suggests or that is assumed
  *     for a deletion of unknown age. It is never after {@code deletedAt}. The schedule uses this
  *     value
@@ -52,8 +52,8 @@ record DeletionAge(
   /**
    * Computes a new estimate from the event store's current timestamps and the previous estimate.
    * The age of a deletion is measured against the <em>baseline time</em> of {@link ClusterClock}.
-   * The baseline time normally equals the cluster time, but follows a jump of the wall clocks only
-   * after the new time has lasted for a while.
+   * Most of the time, the baseline time equals the cluster time. If the wall clocks jump, however,
+   * the baseline time normally follows only after the new time has lasted for a while.
    *
    * @param before the previous estimate, or empty if there is none, as after the node has started
    *     or has completed an erasure pass (one rewrite of its files)

@@ -13,9 +13,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The components of a node that are needed to erase deleted data from its files. {@link
- * NodeErasure} creates this record, and the other classes of the package share it.
+ * NodeErasure} creates this record, and other classes of the package share it.
  *
- * @param wake a callback that makes the {@link ErasureJob} run its next step immediately
+ * @param wake a callback that makes the {@link ErasureJob} run its next step as soon as possible
  */
 record ErasingNode(
     ActorSystem<?> system,

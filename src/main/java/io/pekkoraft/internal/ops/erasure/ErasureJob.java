@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * The background job that decides when this node erases deleted data from its files, and that runs
  * the {@link ErasurePass} that does so. Deleted data must be erased within {@code
  * pekko-raft.event-store.erase-within}. A pass normally starts when half of that time has elapsed
- * since the oldest deletion (see {@link ErasureSchedule}), or when an operator requests an erasure
- * (see {@link ClusterErasure}).
+ * since the oldest deletion (see {@link ErasureSchedule}), or when an operator or the application
+ * requests an erasure (see {@link ClusterErasure}).
  *
  * <p>For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on
  * Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A step that fails is
@@ -65,8 +65,8 @@ final class ErasureJob implements BackgroundJob {
   private boolean isFirstPass = true;
 
   /**
-   * The delay before the next step if the job has to wait or a step has failed. The delay doubles
-   * each time, up to a limit, and is reset when the pass makes progress.
+   * The delay before the next step if a pass has to check again later or a step has failed. The
+   * delay doubles each time, up to a limit, and is reset when the pass makes progress.
    */
   private Duration pause = MIN_PAUSE;
 
@@ -84,8 +84,9 @@ final class ErasureJob implements BackgroundJob {
 
     /**
      * The names of the databases that the pass for this request has covered, including unfinished
-     * copies of replicas from other nodes (see {@link ErasurePass#holdings}). Empty if the request
-     * still needs a pass.
+     * copies of replicas from other nodes (see {@link ErasurePass#holdings}). Empty until a pass
+     * has served the request, and cleared if {@link ErasureJob#progress} finds that another pass is
+     * needed.
      */
     Optional<Set<String>> erased = Optional.empty();
 
@@ -118,7 +119,7 @@ final class ErasureJob implements BackgroundJob {
 
   /**
    * Returns how long ago this node missed the deadline for erasing its oldest deletion, or zero if
-   * no deadline has been missed. This method may be called from any thread.
+   * no erasure is currently overdue. This method may be called from any thread.
    */
   Duration overdue() {
     return oldestDeletion

@@ -71,8 +71,9 @@ final class ErasurePass {
     SAVING_SCRUB_POSITION("It waits for its disk."),
 
     /**
-     * Waits for the deletion of the checkpoints that exist when this state begins. A checkpoint has
-     * hard links to database files, and so keeps the files that RocksDB has replaced.
+     * Waits for the deletion of the checkpoints that exist when this state begins, except those of
+     * failing replicas. A checkpoint has hard links to database files, and so keeps the files that
+     * RocksDB has replaced.
      */
     ENDING_CHECKPOINTS(
         "It waits until a backup, an export, or the copying of a replica to another node has"
@@ -262,7 +263,8 @@ final class ErasurePass {
 
   /**
    * Completes the pass by removing the erasure marks if the quarantine is empty and all replicas
-   * are done. Otherwise the pass waits, or starts another round if the deadline is near.
+   * are done. Otherwise the pass waits, or starts another round if the deadline is near and the
+   * current round has lasted long enough.
    *
    * <p>This method does not empty the quarantine itself. The scrub deletes each quarantined
    * database, and does so only when the database's group has a quorum of intact replicas. However,

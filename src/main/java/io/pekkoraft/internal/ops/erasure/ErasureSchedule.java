@@ -30,16 +30,16 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /**
    * The length of the <em>grace period</em>. If a quarter of {@code erase-within} is shorter, that
-   * quarter is used instead. Even when the deadline is near, a pass waits this long for followers,
-   * so that nodes that start together can catch up with each other first. The same period delays
-   * the start of a pass for deletions of unknown age.
+   * quarter is used instead. Even when the deadline is near, a pass waits up to this long for
+   * followers, so that nodes that start together can catch up with each other first. The same
+   * period delays the start of a pass for deletions of unknown age.
    */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
   /**
    * Specifies which lagging followers an erasure pass waits for before it discards a Raft log: all
    * followers, only those that are running, or none. A lagging follower that the pass does not wait
-   * for must afterwards copy the whole replica from another node.
+   * for may afterwards have to copy the whole replica from another node.
    */
   enum Patience {
     ALL_FOLLOWERS,
@@ -104,10 +104,11 @@ record ErasureSchedule(Duration eraseWithin) {
    * than an eighth of {@code erase-within} ago. The delay ends at the latest when five eighths of
    * {@code erase-within} have elapsed since the deletion: the usual half, plus that eighth.
    *
-   * <p>The delay matters if a projection is paused for a long time. The store then retains each
-   * deleted event for that projection, and removes it from the database only when almost half of
-   * {@code erase-within} has elapsed since its deletion. That is about the age at which a deletion
-   * makes a pass due, so without the delay each such event could cause its own pass.
+   * <p>The delay matters if a projection is paused for a long time. The store then retains the
+   * deleted events that the projection needs, and normally removes each of them from the database
+   * only when almost half of {@code erase-within} has elapsed since its deletion. That is about the
+   * age at which a deletion makes a pass due, so without the delay each such event could cause its
+   * own pass.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
     return !mayRepeat(lastPass, now)
@@ -126,7 +127,8 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /**
    * Returns the time to assume for a deletion of unknown age. The age is unknown if the wall-clock
-   * timestamp that was stored with the deletion is in the future.
+   * timestamp that was stored with the deletion is in the future by more than the tolerated clock
+   * skew.
    *
    * <p>The result is chosen so that a pass is due one grace period after the node first saw the
    * deletion. While a wall clock is wrong, every new deletion may have such a timestamp. Without
@@ -137,9 +139,10 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Returns which lagging followers a pass still waits for. A pass does not wait for followers that
-   * are down if an erasure has been requested. It waits for no follower in the last quarter of
-   * {@code erase-within}, provided that it has already run for the grace period.
+   * Returns which lagging followers a pass still waits for. If an erasure has been requested and
+   * the request is ready to be served, the pass does not wait for followers that are down. The pass
+   * waits for no follower in the last quarter of {@code erase-within}, provided that it has already
+   * run for the grace period.
    */
   Patience patience(Instant deletedAt, Instant passBegan, boolean isRequested, Instant now) {
     if (now.isAfter(deletedAt.plus(eraseWithin.dividedBy(4).multipliedBy(3)))

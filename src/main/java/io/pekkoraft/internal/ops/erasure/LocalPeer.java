@@ -28,15 +28,15 @@ import java.util.stream.Stream;
  * Provides access to one peer on this node, and to that peer's log and database, for the erasure,
  * which removes the bytes of deleted data from the node's files. The peer is a member of an event
  * group, which is one of the Raft groups of the event store. {@link ReplicaPass} uses this record
- * to query the peer and to make it discard its log. The operations that need the peer fail if it is
- * not running or cannot serve requests.
+ * to query the peer and to make it discard its log. A query to the peer fails if the peer is not
+ * running or cannot serve it.
  */
 record LocalPeer(ErasingNode node, String group, PeerId id) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * Returns the peers of event groups that are running on this node, or that have a Raft log or a
-   * database on this node.
+   * Returns the peers of event groups that are running on this node, or that have data in its event
+   * store or records in its write-ahead log.
    */
   static List<LocalPeer> allOf(ErasingNode node) {
     var prefix = PeerPersistence.ID_PREFIX;

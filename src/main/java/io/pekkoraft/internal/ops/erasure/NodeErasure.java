@@ -68,9 +68,9 @@ public final class NodeErasure implements Extension {
   }
 
   /**
-   * Returns the maximum time for which deleted events are retained for projections that have not
-   * processed them yet. This is half of {@code erase-within}, which leaves the other half for
-   * rewriting the files.
+   * Returns the normal limit on the time for which deleted events are retained for projections that
+   * have not processed them yet. This is half of {@code erase-within}, which leaves the other half
+   * for rewriting the files.
    */
   public Duration maxHold() {
     return schedule.eraseWithin().dividedBy(2);
@@ -78,7 +78,7 @@ public final class NodeErasure implements Extension {
 
   /**
    * Returns how long ago this node missed the deadline for erasing deleted data, or zero if no
-   * deadline has been missed. This method does not block.
+   * erasure is currently overdue. This method does not block.
    */
   public Duration overdue() {
     return started.map(it -> it.job().overdue()).orElse(Duration.ZERO);
@@ -86,8 +86,8 @@ public final class NodeErasure implements Extension {
 
   /**
    * Requests an erasure on this node, and returns its current progress. The request is served by a
-   * pass that starts after the first call with this id. Further calls with the same id only return
-   * the progress.
+   * pass that starts after the first call with this id. Further calls with the same id normally
+   * only return the progress.
    *
    * @param projections what the request must wait for before its pass starts, such as projections
    *     that have not processed the deleted data yet

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A checkpoint is deleted if its reader sends no request for a certain time, the <em>lease</em>.
  * For a replica copy, the lease is 15 minutes, because the reading node may be restarting. If that
- * node has instead lost its disk, it never resumes the copy, and the checkpoint remains until the
- * lease expires. An operator who has requested an erasure should not have to wait that long, so a
- * requested erasure shortens the lease.
+ * node has instead lost its disk, it never resumes the copy, and the checkpoint normally remains
+ * until the lease expires. An operator who has requested an erasure should not have to wait that
+ * long, so a requested erasure shortens the lease.
  */
 record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
@@ -47,10 +47,10 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   }
 
   /**
-   * Limits how long the erasure waits for this checkpoint. If the erasure's deadline is near (see
-   * {@link ErasureSchedule}), the checkpoint is deleted, which aborts the copy or backup that reads
-   * it. Otherwise, if the erasure has been requested, the lease of a checkpoint for a replica copy
-   * is shortened.
+   * Limits how long the erasure waits for this checkpoint. If {@code patience} says that the
+   * erasure's deadline is near (see {@link ErasureSchedule}), the checkpoint is deleted, which
+   * aborts the copy or backup that reads it. Otherwise, if the erasure has been requested, the
+   * lease of a checkpoint for a replica copy is shortened.
    */
   void endIfDue(Patience patience) {
     if (patience == Patience.NONE && !isGone()) {

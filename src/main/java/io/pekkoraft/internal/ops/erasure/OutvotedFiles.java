@@ -61,8 +61,8 @@ public final class OutvotedFiles {
 
   /**
    * Releases the outvoted files of the named node for deletion, and returns their directories. In a
-   * cluster, the stage fails with an {@link IllegalArgumentException} if no node with that name is
-   * running.
+   * cluster, the stage fails with an {@link IllegalArgumentException} if no node with a data
+   * directory has that name, or if the node is known not to be running.
    */
   public CompletionStage<Released> release(String name) {
     if (placement.operations().isEmpty()) {

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * have deleted their rows for the deleted data. A view is a set of tables in the event store that a
  * projection fills. For example, a customer's last event makes a projection's handler delete the
  * customer's rows. If the erasure started before the handler had processed that event, the rows
- * would remain on disk.
+ * could remain on disk.
  *
  * <p>The wait queries all Raft groups of the event store, because a row may be stored in a
  * different group than the events from which it was derived. Deleted data is hidden at once, and is
@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The deleted events have been swept. The store normally sweeps them only when the offset of
  *       each projection has passed them, or when the time limit for retaining them has expired.
- *   <li>No view has left a deleted event unprocessed, either because it was told to skip the event
- *       or because the event was swept before the view could read it (see {@link RemainingRows}).
+ *   <li>{@link RemainingRows} finds no view that may have left a deleted event unprocessed, for
+ *       example because the view was told to skip the event or because the event was swept before
+ *       the view could read it.
  *   <li>The old rows of rebuilt views, and the rows of dropped views, have been swept. A rebuild
  *       processes all events again into new rows, which then replace the old rows.
  * </ol>
@@ -74,7 +75,7 @@ final class ProjectionWait {
    * @param entity the persistence id whose deletion is waited for, including the prefix of its
    *     namespace (tenant), or empty to wait for all deletions
    * @param isForced whether the deleted events are removed without waiting for the projections. A
-   *     projection that has not processed them then misses them permanently
+   *     projection that has not processed them may then miss them permanently
    */
   ProjectionWait(Optional<String> entity, boolean isForced) {
     this.entity = entity;
@@ -95,8 +96,8 @@ final class ProjectionWait {
   }
 
   /**
-   * Processes the result of the previous check if it has arrived, and starts a new check if the
-   * wait is not over. This method does not block.
+   * Processes the result of the previous check if it has arrived. Then starts a new check, unless
+   * the previous check is still running or the wait is over. This method does not block.
    *
    * @param onOver a callback that runs when a check finds that all conditions are met. The caller
    *     should then call this method again, so that the result is processed
@@ -172,7 +173,7 @@ final class ProjectionWait {
   /**
    * Checks that no replaced or dropped rows of views are still waiting to be swept, and returns the
    * reason to wait otherwise. This check must run after {@link #ofViews}. In the opposite order,
-   * both checks would miss the old rows of a rebuild that finishes between them. This method would
+   * both checks could miss the old rows of a rebuild that finishes between them. This method would
    * run before the rows wait for the sweep, and {@code ofViews} would run after they have stopped
    * belonging to the view.
    */

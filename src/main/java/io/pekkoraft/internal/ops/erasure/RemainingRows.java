@@ -30,10 +30,10 @@ import java.util.stream.Stream;
  * Finds a view that may still contain rows of deleted entities, because it has not processed the
  * events of those entities. A view is a set of tables in the event store that a projection fills.
  * {@link ProjectionWait} uses this check so that a requested erasure (the removal of deleted data
- * from the nodes' files) does not report success while such rows exist.
+ * from the nodes' files) normally does not report success while such rows exist.
  *
- * <p>The store retains deleted events until the offsets of all projections have passed them, or a
- * time limit expires, and then <em>sweeps</em> (physically removes) them. A view has
+ * <p>The store normally retains deleted events until the offsets of all projections have passed
+ * them, or a time limit expires, and then <em>sweeps</em> (physically removes) them. A view has
  * <em>missed</em> an event if the event was swept before the view read it, which is also called a
  * <em>gap</em>. A view has <em>skipped</em> an event if it was told to move past the event without
  * processing it. For example, a customer's last event makes the projection's handler delete 800
@@ -42,9 +42,9 @@ import java.util.stream.Stream;
  *
  * <p>The check examines each <em>build</em> of a view: the rows that are being served, and the new
  * rows that a rebuild is filling by processing all events again. Projections without a view are not
- * checked, because the store neither holds their results nor can rebuild them. A view is also
- * reported if a <em>retired</em> instance of its projection did not read the swept events. Retiring
- * an instance declares that it will not run again.
+ * checked, because the store neither holds their results nor can rebuild them. A view is normally
+ * also reported if a <em>retired</em> instance of its projection did not read the swept events.
+ * Retiring an instance declares that it will not run again.
  *
  * <p>An operator or the application can <em>accept</em> a gap, which lets the view do without the
  * swept events. For example, a new view can then start although snapshot retention has deleted old
@@ -168,7 +168,7 @@ final class RemainingRows {
 
   /**
    * Checks whether the event or the change of a durable state that a projection has skipped
-   * concerns deleted data. An event has been deleted if it is no longer found at its offset.
+   * concerns deleted data. An event counts as deleted if it is no longer found at its offset.
    *
    * <p>For a durable state, the result is true if the skipped change was itself the deletion, which
    * is stored as an entry without a payload. If nothing is found at the offset, a later update or
@@ -178,8 +178,8 @@ final class RemainingRows {
   private CompletionStage<Boolean> isDeleted(
       SkipRecord skip, List<Feed> sources, EventClient client) {
     if (skip.number().filter(offset -> offset > 0).isEmpty()) {
-      // The application uses its own type of offsets, so the skipped event cannot be looked up.
-      // Assume that it was deleted.
+      // The record has no offset at which the skipped event can be looked up, for example because
+      // the application uses its own type of offsets. Assume that the event was deleted.
       return completedStage(true);
     }
     return FeedLookup.at(Offsets.ofWhole(skip.number().get()), sources, client, timeout)

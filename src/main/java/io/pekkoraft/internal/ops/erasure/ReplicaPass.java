@@ -82,8 +82,9 @@ final class ReplicaPass {
   private Instant lastCopyProgress;
 
   /**
-   * The persistence ids whose deletion was in progress when this pass first checked, and whose keys
-   * have not all been removed yet. The {@code Optional} is empty until the first check.
+   * The persistence ids that had unfinished background work, such as a large deletion, when this
+   * pass first checked, and that still have such work. The {@code Optional} is empty until the
+   * first check.
    */
   private Optional<List<String>> unswept = Optional.empty();
 
@@ -143,8 +144,8 @@ final class ReplicaPass {
   }
 
   /**
-   * Returns true if this pass has had anything to erase, either in the replica's database or in its
-   * Raft log.
+   * Returns true if this pass may have had something to erase, either in the replica's database or
+   * in its Raft log.
    */
   boolean hasErased() {
     return isLogDue || erasure.isPresent();
@@ -171,9 +172,9 @@ final class ReplicaPass {
   /**
    * Starts the next step. Call {@link #advance} when the returned future has completed.
    *
-   * @param mayRewrite false while another replica's database is being rewritten. Only one database
-   *     is rewritten at a time, because a rewrite temporarily doubles the disk space that the
-   *     database uses
+   * @param mayRewrite false while another replica's database is being rewritten. Normally only one
+   *     database is rewritten at a time, because a rewrite can temporarily double the disk space
+   *     that the database uses
    */
   CompletableFuture<?> ask(Patience patience, boolean mayRewrite) {
     try {
@@ -185,8 +186,8 @@ final class ReplicaPass {
   }
 
   /**
-   * Completes the step that {@link #ask} has started, and returns true if the state has changed. A
-   * failure of the step is recorded instead of being thrown.
+   * Completes the step that {@link #ask} has started, and returns true if the step has moved this
+   * pass to a later state. A failure of the step is recorded instead of being thrown.
    */
   boolean advance() {
     var before = state;
@@ -258,7 +259,8 @@ final class ReplicaPass {
 
   /**
    * Tracks the progress of an unfinished copy of this replica from another node, and returns true
-   * if such a copy has files on this node. These files may contain deleted data.
+   * if such a copy has stored any of the replica's data in files on this node. These files may
+   * contain deleted data.
    *
    * <p>A copy that is making progress is left alone, because the source node has the same erasure
    * deadline (see {@link ErasureSchedule}) and aborts the copy in time. A stalled copy is assumed
@@ -279,11 +281,12 @@ final class ReplicaPass {
   }
 
   /**
-   * Waits until the deletions that are in progress have removed all their keys, and then starts the
-   * erasure of the database. A large deletion hides its data immediately, but removes the keys over
-   * many batches of writes.
+   * Waits until the deletions that were in progress when this pass first checked have finished
+   * removing keys, and then starts the erasure of the database. A large deletion hides its data
+   * immediately, but removes the keys over many batches of writes.
    *
-   * @param ids the persistence ids whose deleted data still has keys that can be removed now
+   * @param ids the persistence ids that have unfinished background work, such as removing the keys
+   *     of deleted data
    */
   private State onUnswept(List<String> ids) {
     var left = unswept.orElse(ids).stream().filter(Set.copyOf(ids)::contains).toList();
@@ -320,7 +323,7 @@ final class ReplicaPass {
   }
 
   /**
-   * Makes the peer discard its Raft log, unless a follower still needs the entries and {@code
+   * Makes the peer discard its Raft log, unless a follower may still need the entries and {@code
    * patience} requires waiting for that follower. The state {@code DISCARDING_LOG} ends when the
    * write-ahead log has deleted all of {@code oldRecords}. Under load, the peer must discard its
    * log several times, because one record may contain both entries that are discarded and newer
@@ -352,12 +355,12 @@ final class ReplicaPass {
 
   /**
    * Waits until the replica no longer retains batches of writes from before this erasure, because
-   * those batches also contain the deleted payloads. A replica normally retains the batches that
-   * follow each of its checkpoints (point-in-time sets of its database files, which backups and
-   * replica copies read), so that the reader of the checkpoint can catch up. It also retains
-   * batches until the archive (the continuous backup) has stored them. Checkpoints are deleted when
-   * the erasure's deadline is near. Batches for the archive are always waited for, because dropping
-   * them would leave a gap in the archive.
+   * those batches may also contain the deleted payloads. A replica normally retains the batches
+   * that follow each of its checkpoints (point-in-time sets of its database files, which backups
+   * and replica copies read), so that the reader of the checkpoint can catch up. It also retains
+   * batches for the archive (the continuous backup), normally until the archive has stored them.
+   * Checkpoints are deleted when the erasure's deadline is near. Batches for the archive are always
+   * waited for, because dropping them would leave a gap in the archive.
    */
   private State releaseBatches(Patience patience) {
     if (erasure.isEmpty()) {

@@ -22,8 +22,8 @@ final class CertificateExpiry {
   }
 
   /**
-   * Returns the earliest expiry time in seconds since 1970, or NaN if the node has no certificate.
-   * This method may block while it reads files.
+   * Returns the earliest expiry time in seconds since 1970, or NaN if this method finds no
+   * certificate. This method may block while it reads files.
    */
   double epochSeconds() {
     if (http.isEmpty()) {

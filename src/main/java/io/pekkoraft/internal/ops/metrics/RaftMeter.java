@@ -38,9 +38,10 @@ public enum RaftMeter {
   READS("reads", "Reads that a peer has answered."),
   NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
   /**
-   * Counts how often a peer has rejected a subscriber's request, because the peer no longer had the
-   * requested notifications. A notification contains the values that a state machine has sent to
-   * its subscribers while it applied one command.
+   * Counts how often a peer has rejected a subscriber's request because it did not have the
+   * requested notifications. Normally, the peer had already discarded them. A notification contains
+   * the values that a state machine has sent to its subscribers while it applied one log entry,
+   * such as a command.
    */
   NOTIFICATION_GAPS(
       "notification.gaps",
@@ -73,9 +74,10 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Age of the newest instant that can be restored from the archive (the continuous backup)."),
   /**
-   * The archive has a warning in these cases: it has recently lost writes, or a file in it is
-   * missing or corrupt; a clock fault has made the timestamps of its newest writes unreliable; or
-   * its check for corrupt files (the scrub) or its removal of old data (the expiry) is late.
+   * The archive normally has a warning in these cases: it has recently lost writes, or a file in it
+   * has been found to be missing or corrupt; a clock fault has made the timestamps of its newest
+   * writes unreliable; or its check for corrupt files (the scrub) or its removal of old data (the
+   * expiry) is late.
    */
   ARCHIVE_WARNINGS(
       "archive.warnings",
@@ -99,8 +101,8 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Time by which this node has missed its deadline to erase deleted data from its files."),
   /**
-   * The skew is normally relative to the time on which a majority of the nodes agrees. If that time
-   * has recently jumped, the skew is measured as if it had not jumped.
+   * The skew is normally measured against the time on which a majority of the nodes agrees, as that
+   * time would be without its recent jumps.
    */
   CLOCK_SKEW(
       "clock.skew",
@@ -108,8 +110,8 @@ public enum RaftMeter {
       "Time by which the clock of this node is ahead of the time on which a majority of the nodes"
           + " agrees; negative if it is behind."),
   /**
-   * The wall-clock time is uncertain if the nodes' clocks have recently jumped, or if no majority
-   * of the nodes agrees on the time.
+   * The wall-clock time is uncertain if no majority of the nodes agrees on the time. It is normally
+   * also uncertain if the time on which they agree has recently jumped.
    */
   CLOCK_UNCERTAIN(
       "clock.uncertain",
@@ -141,13 +143,16 @@ public enum RaftMeter {
       "Events that a projection has skipped since it was created or rebuilt."),
   /**
    * If a projection lacks events, the application or an operator can accept the loss. The value is
-   * then 0.
+   * then normally 0.
    */
   PROJECTION_MISSED_EVENTS(
       "projection.missed.events",
       "1 if a projection has missed events, and neither the application nor an operator has"
           + " accepted the loss."),
-  /** Deleted events stay on disk for a limited time if a projection has not processed them yet. */
+  /**
+   * Deleted events normally stay on disk for a limited time if a projection has not processed them
+   * yet.
+   */
   PROJECTION_HELD_EVENTS(
       "projection.held.events",
       "Deleted events that are kept on disk because a projection has not processed them yet."),
@@ -156,8 +161,8 @@ public enum RaftMeter {
       "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
   DATA_SIZE("data.size", Unit.BYTES, "Size of this node's data directory."),
   /**
-   * The size of the recent writes that a backup, the archive, or another node that is copying a
-   * replica still has to read.
+   * The size of the recent writes that this node keeps for a backup, for the archive, or for
+   * another node that is copying a replica.
    */
   DATA_RETAINED(
       "data.retained",
@@ -219,9 +224,9 @@ public enum RaftMeter {
   SCRUB_UNREPAIRED(
       "scrub.unrepaired", "Cases of damaged data that have been found and are not repaired yet."),
   /**
-   * If a replica's database differs from the majority, the node replaces it with the majority's
-   * data. It keeps the old files for inspection until {@code ctl release-outvoted} or an erasure
-   * (the removal of deleted data from the node's files) releases them for deletion.
+   * If a replica's database is found to differ from the majority, the node replaces it with the
+   * majority's data. It keeps the old files for inspection until {@code ctl release-outvoted} or an
+   * erasure (the removal of deleted data from the node's files) releases them for deletion.
    */
   SCRUB_OUTVOTED(
       "scrub.outvoted",

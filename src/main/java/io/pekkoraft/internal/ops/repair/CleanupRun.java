@@ -40,10 +40,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * between two calls, so any node can serve the next page. The methods block.
  *
  * <p>The application keeps running while the operator reads the preview, so the preview can become
- * outdated. The preview therefore reports a <em>version</em> for each entity, which changes when
- * the entity is written, and {@link #apply(Map)} checks everything again. For example, a preview
- * plans to delete a shopping cart that has been idle for a year, and the customer then adds an
- * item. The cart's version has changed, so the cart is kept and reported as skipped.
+ * outdated. The preview therefore reports a <em>version</em> for each entity, which normally
+ * changes when the entity is written, and {@link #apply(Map)} checks everything again. For example,
+ * a preview plans to delete a shopping cart that has been idle for a year, and the customer then
+ * adds an item. The cart's version has changed, so the cart is kept and reported as skipped.
  */
 public final class CleanupRun {
   /** The maximum number of persistence ids in one page of {@link #preview} or {@link #applyAll}. */
@@ -169,9 +169,9 @@ public final class CleanupRun {
     } catch (RaftException failure) {
       // If the call consists of several writes, some of them may have succeeded, even if the
       // exception states that nothing was changed. After such an exception, the command-line tool
-      // would retry the page on another node, which would see new versions for the changed entities
+      // would retry the page on another node, which could see new versions for the changed entities
       // and wrongly report them as skipped. Report an unknown outcome instead. With RESET_NUMBERS,
-      // even one entity needs two writes: the deletion and the reset of its sequence numbers.
+      // even one entity can need two writes: the deletion and the reset of its sequence numbers.
       var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
       if (hasSeveralWrites) {
         throw new OutcomeUnknown(
@@ -197,9 +197,9 @@ public final class CleanupRun {
   }
 
   /**
-   * Creates the request that deletes the selected events of an entity. The request names the
-   * entity's newest snapshot, which the entity will need in order to recover, and fails if that
-   * snapshot no longer exists.
+   * Creates the request that deletes the selected events of an entity. If the entity has a
+   * snapshot, the request names the newest one, which the entity will need in order to recover, and
+   * fails if that snapshot no longer exists.
    */
   private Prune ofEvents(EntityInventory entity) {
     return new Prune(
@@ -279,9 +279,9 @@ public final class CleanupRun {
 
   /**
    * Converts a conflict during the reset of a deleted entity's sequence numbers (see {@link
-   * RepairOption#RESET_NUMBERS}) into an exception that explains the situation. The reset conflicts
-   * if the entity has been written again since its deletion. The original conflict would suggest
-   * that the entity was left unchanged, although it has been deleted.
+   * RepairOption#RESET_NUMBERS}) into an exception that explains the situation. Such a conflict
+   * normally means that the entity has been written again since its deletion. The original conflict
+   * would suggest that the entity was left unchanged, although it has been deleted.
    */
   private static Throwable explainReset(String id, Throwable failure) {
     return ExceptionCauses.unwrapped(failure) instanceof SequenceConflict conflict
@@ -319,12 +319,13 @@ public final class CleanupRun {
   }
 
   /**
-   * Returns true if the entity has data that was written less than {@code age} ago.
+   * Returns true if the entity has data that was written less than {@code age} ago, according to
+   * its timestamps.
    *
    * <p>The current time is taken as the earlier of two times that {@link ClusterClock} provides.
    * The cluster time is the time on which a majority of the nodes agrees. The baseline time
    * normally follows a jump of the clocks only 15 minutes later. As a result, a recent forward jump
-   * does not make entities look older than they are.
+   * normally does not make entities look older than they are.
    */
   public static boolean isYoungerThan(Duration age, EntityInventory entity, ClusterClock clock) {
     var now = clock.now();

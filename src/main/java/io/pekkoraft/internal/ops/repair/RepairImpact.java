@@ -91,7 +91,7 @@ final class RepairImpact {
   /**
    * Returns the risks of deleting the entity's snapshots with sequence numbers from {@code from} to
    * {@code to}, inclusive. There is no risk unless the range includes the newest snapshot, because
-   * a recovery loads only that snapshot.
+   * a recovery normally loads only that snapshot.
    */
   List<String> ofDeletingSnapshots(EntityInventory entity, long from, long to) {
     var newest = entity.newestSnapshot(Long.MAX_VALUE).filter(it -> from <= it && it <= to);
@@ -138,7 +138,8 @@ final class RepairImpact {
    *
    * @param snapshot the sequence number of the newest snapshot that would remain, or empty if no
    *     snapshot would remain
-   * @param firstEvent the sequence number of the first event that would remain
+   * @param firstEvent the sequence number of the first event that would remain, or the next
+   *     sequence number if no event would remain
    */
   List<String> ofRecovering(EntityInventory entity, Optional<Long> snapshot, long firstEvent) {
     var needed = snapshot.orElse(entity.erasedAt()) + 1;

@@ -34,8 +34,8 @@ public record RepairReport(List<Change> changes, List<String> notes) {
    * The change that a repair makes to the data of one persistence id.
    *
    * @param version an opaque token that identifies the data that the preview or the repair found
-   *     for the persistence id. It is used to detect writes between the preview and the repair. Its
-   *     format may change
+   *     for the persistence id. A cleanup uses it to detect writes since the preview. Its format
+   *     may change
    * @param description a human-readable description, such as {@code delete events 1 to 100}
    * @param risks sentences that describe the harm that the change could cause, for example that the
    *     entity could no longer recover

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
  * StatusCollector} calls this class after it has collected the responses.
  *
  * <p>One fault usually has many symptoms. For example, if a node is down, the leader of every group
- * with a replica on that node reports a silent follower. This class reports such a fault once, for
- * the node, and omits the reports of the individual groups. It lists causes before their effects.
+ * with a replica on that node normally reports a silent follower. This class reports such a fault
+ * once, for the node, and omits the reports of the individual groups. It lists causes before their
+ * effects.
  */
 public final class ClusterDiagnosis {
   public static final String LAST_RESORT =
@@ -263,7 +264,7 @@ public final class ClusterDiagnosis {
 
   /**
    * Returns true if some group needs more replicas than there are nodes, even after the nodes that
-   * are down have returned. Only groups whose nodes the library chooses are considered.
+   * are reported as down have returned. Only groups whose nodes the library chooses are considered.
    */
   private boolean hasTooFewNodes() {
     var expected = nodes(node -> node.isUp() || node.down()).size();

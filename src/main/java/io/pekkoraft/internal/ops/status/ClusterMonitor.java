@@ -58,7 +58,7 @@ public final class ClusterMonitor implements Extension {
    * entities), the machine groups (which run an application's state machine) and the placement
    * group (which records the assignment).
    *
-   * @param replicas supplies the number of replicas that each placed group should have
+   * @param replicas supplies the number of replicas that a placed group should normally have
    * @param roster supplies the known nodes, by name
    * @param placement supplies the status of the assignment. The result is empty if this node is not
    *     part of a cluster, or does not know the assignment yet
@@ -111,7 +111,7 @@ public final class ClusterMonitor implements Extension {
   /**
    * Returns the status of the cluster, which is collected by querying all peers and nodes. No
    * quorum is needed. The collection normally waits at most 2 seconds for the response of a peer or
-   * node, and then continues without it. Calls within one second share the same result.
+   * node, and then continues without it. Calls within one second normally share the same result.
    */
   public CompletionStage<ClusterStatus> status() {
     return status.get();

@@ -79,8 +79,8 @@ final class GroupRules {
   /**
    * Returns the state of the group and of its replicas.
    *
-   * @param placedReplicas the number of replicas that the library maintains for the group, or empty
-   *     if the library does not place this group on nodes
+   * @param placedReplicas the number of replicas that the library normally maintains for a group,
+   *     or empty if the library does not place this group on nodes
    */
   Group group(OptionalInt placedReplicas) {
     var configuration =

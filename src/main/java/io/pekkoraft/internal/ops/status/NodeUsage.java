@@ -18,7 +18,8 @@ import java.util.Optional;
  *     is not bound to a loopback address
  * @param disputedGroups the groups in which the node's scrub (the background verification of stored
  *     data) has found that the replicas differ and that no majority of them agrees
- * @param lateScrub advice for the operator, present if the scrub does not finish its passes in time
+ * @param lateScrub advice for the operator, present if the scrub's passes over the data take too
+ *     long, or are expected to take too long
  * @param whyClosed the reason why the node is closed for writes (for example so that a standby copy
  *     of the cluster can take over), or empty if it is open
  */

@@ -42,8 +42,9 @@ record PlacedGroups(
   }
 
   /**
-   * Returns the {@link #names}, followed by the names of the local groups whose peers the
-   * application has spawned itself.
+   * Returns the {@link #names}, followed by the names of the other local groups that are not in
+   * {@code machines}. These other groups are normally those whose peers the application has spawned
+   * itself.
    *
    * @param local the names of all groups that have a peer on this node
    */

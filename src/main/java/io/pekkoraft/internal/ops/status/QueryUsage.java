@@ -17,10 +17,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * share a summary, whichever id or tag they read.
  *
  * @param query a description of the feed
- * @param readers the number of running queries that read the feed
- * @param lagMillis the highest lag among these queries, in milliseconds. The lag of a query is the
- *     age of the entries that its consumer is processing or waiting for, or 0 if the consumer has
- *     caught up
+ * @param readers the number of running queries that read the feed. A query with several feeds
+ *     counts once for each
+ * @param lagMillis the highest lag among these queries, in milliseconds. The lag of a query is
+ *     normally the age of the entries that its consumer is processing or waiting for, or 0 if the
+ *     consumer has caught up
  */
 record QueryUsage(String query, int readers, long lagMillis) {
   /**

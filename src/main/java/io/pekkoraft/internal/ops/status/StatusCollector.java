@@ -45,7 +45,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Collects one {@link ClusterStatus}. It queries the peers of all Raft groups, all reachable nodes,
+ * Collects one {@link ClusterStatus}. It queries the peers of the Raft groups, all reachable nodes,
  * and the placement (the component that assigns replicas to the data directories of nodes), and
  * combines the responses. A data directory holds the data that a node stores, and has an id of its
  * own. {@link ClusterMonitor} creates a new collector for each collection.
@@ -71,7 +71,8 @@ final class StatusCollector {
   private final Map<Address, NodeUsage> usages = new ConcurrentHashMap<>();
 
   /**
-   * The location of each node, by node name. The map is filled after all responses have arrived.
+   * The location of each node, by node name. The map is filled after all requests have been
+   * answered or have timed out.
    */
   private final Map<String, Location> locations = new TreeMap<>();
 
@@ -180,10 +181,10 @@ final class StatusCollector {
     var dataDirs = new HashMap<String, DataDir>();
     placement.ifPresent(
         known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
-    // A node that has lost its disk is listed with two data directories: the old one, which is DOWN
-    // or LOST, and its replacement. DOWN and LOST are the last constants of State, so the reversed
-    // order records the old directory first. The replacement then overwrites it and describes the
-    // node.
+    // A node that has lost its disk can be listed with two data directories: the old one, which is
+    // DOWN or LOST, and its replacement. DOWN and LOST are the last constants of State, so the
+    // reversed order records the old directory first. The replacement then overwrites it and
+    // describes the node.
     dataDirs.values().stream()
         .sorted(Comparator.comparing(DataDir::state).reversed())
         .forEach(this::locate);
@@ -230,10 +231,10 @@ final class StatusCollector {
   }
 
   /**
-   * Returns true if the problem concerns a non-voting replica of a group in which a replica is
-   * being moved between nodes. Such problems are not reported, because a replica that is being
-   * added is expected to be missing data, and a replica that is being removed is expected to be
-   * stopped.
+   * Returns true if the problem concerns a replica that the status does not list as a voter, in a
+   * group in which a replica is being moved. Such problems are not reported, because a replica that
+   * is being added is expected to be missing data, and a replica that is being removed is expected
+   * to be stopped.
    */
   private static boolean isInTransit(
       Problem problem, Group group, List<PlacementStatus.Move> moves) {

@@ -27,8 +27,8 @@ public final class StopRules {
   private StopRules() {}
 
   /**
-   * Returns a message for the operator that explains why the node must not be stopped now, or empty
-   * if the node may be stopped or is already down.
+   * Returns a message for the operator that explains why the node must not be stopped now. The
+   * result is empty if the node may be stopped, and normally also if it is already down.
    */
   public static Optional<String> whyNotStop(ClusterStatus cluster, String node) {
     if (cluster.groups().isEmpty()
@@ -65,8 +65,8 @@ public final class StopRules {
    *       not replace a missing replica of such a group, so the wait might never end.
    *   <li>This node already has a healthy replica of the group, so any remaining problem of the
    *       group is on another node.
-   *   <li>The group has as many healthy replicas as it is configured to have, even if that is too
-   *       few to tolerate the loss of a replica. Waiting would not add a replica.
+   *   <li>The group is healthy, with as many replicas as it is configured to have, even if that is
+   *       too few to tolerate the loss of a replica. Waiting would not add a replica.
    * </ul>
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {

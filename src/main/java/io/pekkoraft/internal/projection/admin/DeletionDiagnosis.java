@@ -72,8 +72,8 @@ record DeletionDiagnosis(
    * However, the size of the list is limited. If the list has overflowed, it is unknown which
    * events the projection lacks, so the result is {@code MISSED}.
    *
-   * @param stored the stored state of the projection, or empty if the group that stores it has not
-   *     responded. The gap is then {@code UNKNOWN}
+   * @param stored the stored state of the projection, or empty if it is not available, for example
+   *     because the group that stores it has not responded. The gap is then {@code UNKNOWN}
    */
   CompletionStage<Gap> gapOf(Optional<ProjectionState> stored) {
     if (stored.isEmpty()) {

@@ -19,14 +19,15 @@ import org.apache.pekko.Done;
 /**
  * Retires a projection instance that the application no longer starts, on behalf of {@code ctl
  * retire} and {@code ProjectionAdmin}. The retirement marks the instance as given up ({@code
- * isGivenUp}), so that the event store stops retaining deleted events for it. The method {@code
- * isRetired} of an instance means something else: other instances have taken over all its slices.
+ * isGivenUp}), so that the event store normally stops retaining deleted events for it. The method
+ * {@code isRetired} of an instance has a different meaning: it normally indicates that other
+ * instances have taken over all slices of that instance.
  *
  * <p>The event store retains deleted events until the projection instances that read them have
  * processed them, and it cannot distinguish a removed instance from an instance that is down.
- * Without a retirement, each deleted event of the instance's source would therefore be retained
- * until a time limit expires (several days by default), which delays the erasure of the data from
- * disk.
+ * Without a retirement, each deleted event that the instance has not processed would therefore be
+ * retained until a time limit expires (several days by default), which delays the erasure of the
+ * data from disk.
  *
  * @param state the projection's stored state that is currently in use, with all instances. The
  *     retirement fails if the instance has made progress since this state was read

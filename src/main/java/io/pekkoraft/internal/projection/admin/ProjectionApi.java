@@ -69,7 +69,7 @@ public interface ProjectionApi {
    * The response that lists the events that a projection has skipped (passed without processing
    * them).
    *
-   * @param count the total number of skipped events, including those that did not fit into the
+   * @param count the total number of recorded skips, including those that did not fit into the
    *     size-limited list
    */
   record SkippedEvents(long count, List<SkippedEvent> events) {}

@@ -51,7 +51,8 @@ record ProjectionDiagnosis(
    * Returns the status of a projection, including the progress of its rebuild if there is one.
    *
    * @param stored the stored state of the projection. Empty if the group that stores it has not
-   *     responded, or if no instance has registered in the store yet
+   *     responded, or if the projection is not in the store, for example because no instance has
+   *     registered yet
    */
   CompletionStage<ProjectionStatus> status(String name, Optional<ProjectionState> stored) {
     var own = nodes.where(report -> report.name().equals(name));
@@ -88,12 +89,12 @@ record ProjectionDiagnosis(
       InstanceReports own,
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    // Omit stored instances that no longer run according to the application or an operator (`ctl
-    // retire`), or whose slices other instances have taken over. Also omit an instance for which
-    // the store has recorded neither the tags or slices that it reads nor an offset. Such an
-    // instance may never have processed an event, for example because the store rejected its tags
-    // or slices. If the deployment that added the instance is rolled back, the instance would
-    // otherwise be shown as stopped forever.
+    // Unless a node reports them, omit stored instances that no longer run according to the
+    // application or an operator (`ctl retire`), or whose slices other instances have taken over.
+    // Also omit an instance for which the store has recorded neither the tags or slices that it
+    // reads nor an offset that may belong to it. Such an instance may never have processed an
+    // event, for example because the store rejected its tags or slices. If the deployment that
+    // added the instance is rolled back, the instance would otherwise be shown as stopped forever.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())
@@ -177,7 +178,7 @@ record ProjectionDiagnosis(
 
     // If the projection reads an external source, such as Kafka, the latest offset of that source
     // is unknown. The lag is then the age of the oldest envelope that has been received but not
-    // committed.
+    // committed, if that age is known.
     var lag = offsets.lag(positions).thenApply(known -> known.or(() -> pending));
     return lag.thenApply(it -> new Instance(key, state, names, text, it, failures, lastFailure));
   }

@@ -93,8 +93,9 @@ public final class ProjectionMonitor {
   }
 
   /**
-   * Returns the status of all projections without any application data, for HTTP clients that are
-   * not authorized to read such data. Calls within one second share the same result.
+   * Returns the status of all projections without details that could reveal application data, such
+   * as exception messages. It is used, for example, for HTTP clients that are not authorized to
+   * read such data. Calls within one second share the same result.
    */
   public CompletionStage<Listing> overview() {
     return overview.get();

@@ -59,8 +59,8 @@ final class ProjectionProblems {
    */
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
     // During a rebuild (in which the projection processes all events again), count a stopped or
-    // paused instance even if its lag is 0. The rebuild waits for that instance, and meanwhile the
-    // store retains deleted events for the rebuild.
+    // paused instance even if its lag is 0. The rebuild may be waiting for that instance, and
+    // meanwhile the store retains deleted events for the rebuild.
     var idle =
         buildsOf(status)
             .flatMap(it -> it.instances().stream())

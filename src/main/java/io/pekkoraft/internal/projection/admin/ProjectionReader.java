@@ -56,8 +56,8 @@ public final class ProjectionReader {
   }
 
   /**
-   * Returns a page of the rows of a table, in key order. A page contains fewer than {@code limit}
-   * rows if it reaches about 128 KiB.
+   * Returns a page of the rows of a table, in key order. A page may contain fewer than {@code
+   * limit} rows if it reaches about 128 KiB.
    *
    * @param table the name of the table, or the empty string for a table that the application has
    *     declared without a name
@@ -71,7 +71,8 @@ public final class ProjectionReader {
    * @param limit the maximum number of rows, from 1 to {@link #MAX_PAGE_SIZE}
    * @return a stage that fails with an {@link IllegalArgumentException} if the key parts do not
    *     match the key type of the table or if the token is malformed, and with an {@link
-   *     IllegalStateException} if the view has been dropped since the first page was read
+   *     IllegalStateException} if the view has been dropped and created again since the first page
+   *     was read
    * @throws IllegalArgumentException if the limit is out of range
    */
   public CompletionStage<RowPage> rows(
@@ -119,10 +120,10 @@ public final class ProjectionReader {
   }
 
   /**
-   * Returns the state of a projection, and fails if the projection is known to have no view. After
-   * a projection has been reset to process all events again, the store learns whether there is a
-   * view only when an instance (the part of a projection that has one {@code ProjectionId}) starts.
-   * This method therefore does not fail if no instance is recorded.
+   * Returns the state of a projection, and fails if the store has recorded an instance of it but no
+   * view. After a projection has been reset to process all events again, the store learns whether
+   * there is a view only when an instance (the part of a projection that has one {@code
+   * ProjectionId}) starts. This method therefore does not fail if no instance is recorded.
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)

@@ -94,8 +94,8 @@ public record ProjectionSkips(
 
   /**
    * Orders an instance to skip the event at an offset. The returned stage completes when the
-   * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
-   * does not skip the event within the timeout.
+   * instance has recorded the skip. It normally fails with an {@link IllegalStateException} if the
+   * instance does not skip the event within the timeout.
    *
    * <p>No order is stored if the instance is not failing on that event and has no pending order for
    * it. The stage then succeeds if the event is already in the {@linkplain #list list} of skipped
@@ -147,7 +147,7 @@ public record ProjectionSkips(
 
   /**
    * Succeeds if the event is already in the stored list of skipped events, and fails otherwise.
-   * This allows an operator to repeat a successful skip command without an error.
+   * This normally allows an operator to repeat a successful skip command without an error.
    */
   private CompletionStage<Done> requireSkipped(
       ProjectionState state, ProjectionStatus status, String key, String offset) {
@@ -196,9 +196,10 @@ public record ProjectionSkips(
   }
 
   /**
-   * Returns true if the instance has carried out the skip order, and false if the order is still
-   * pending. The stage fails if it finds that the order can no longer take effect, for example
-   * because the instance has processed the event and now fails on another one.
+   * Returns true if the skip order counts as carried out, and false if the order is still pending.
+   * An order that is no longer pending counts as carried out if the list of skipped events contains
+   * the event or has overflowed. The stage fails if it finds that the order can no longer take
+   * effect, for example because the instance has processed the event and now fails on another one.
    */
   private CompletionStage<Boolean> isFollowed(long build, String key, String offset) {
     // Read the failing offset first and the stored order last. With the reads reversed, the

@@ -75,8 +75,8 @@ final class CommitRules {
    *
    * <p>The event store gives each write an increasing number, its <em>store offset</em>, which must
    * not be confused with the projection offsets that a commit stores. The revision is the store
-   * offset of the Raft group's last write plus one. Each commit is itself a write and raises that
-   * store offset, so the next commit has a higher revision.
+   * offset of the Raft group's last stored write plus one. Each commit is itself a write and raises
+   * that store offset, so the next commit has a higher revision.
    *
    * <p>The request's own store offset is not used as the revision, because the group's writer (the
    * actor that proposes the writes) assigns it later, and the rows would then have to be encoded on
@@ -84,7 +84,10 @@ final class CommitRules {
    */
   private final long revision;
 
-  /** The existing rows among those that the request reads or changes, by row key. */
+  /**
+   * The existing rows that the request changes or that it reads by key. The keys of the map are the
+   * row keys.
+   */
   private final Map<String, Stored> stored = new LinkedHashMap<>();
 
   private final Map<String, Integer> storedBytes = new LinkedHashMap<>();
@@ -275,10 +278,10 @@ final class CommitRules {
   }
 
   /**
-   * Returns true if the transaction has read or would change a row that was written with a higher
-   * view version. If it comes from a projection instance, such a commit is rejected, because an
-   * older release drops the fields that it does not know, even from a row that it only copies or
-   * moves.
+   * Returns true if the validation has found that the transaction has read or would change a row
+   * that was written with a higher view version. Such a commit is rejected if it comes from a
+   * projection instance, because an older release drops the fields that it does not know, even from
+   * a row that it only copies or moves.
    *
    * <p>The check applies only while the view records a higher version than that of the transaction.
    * An operator resets the recorded version with {@code ProjectionAdmin.rollBack}, after which the
@@ -335,7 +338,7 @@ final class CommitRules {
   /**
    * Deletes the key of a row before the row is overwritten, so that the old value is later erased
    * from disk. A put alone would leave the old value in the database files. A delete, in contrast,
-   * schedules a rewrite of the replica's database files, which happens within {@code
+   * schedules a rewrite of the replica's database files, which is due within {@code
    * pekko-raft.event-store.erase-within}. That rewrite removes the obsolete values of all keys, so
    * one deleted key per commit is enough.
    */
@@ -352,8 +355,9 @@ final class CommitRules {
 
   /**
    * Replaces the index entries of the rows in a backfill request, except for rows that have changed
-   * since the request was created. Each row keeps its revision, so the backfill causes no conflict
-   * that would make a handler run again.
+   * since the request was created. The method stops early if the write exceeds {@link
+   * #BACKFILL_BYTES}. Each row keeps its revision, so the backfill causes no conflict that would
+   * make a handler run again.
    */
   private RequestDecision<Boolean> backfill(Backfill request) {
     // Continue at the first row that still exists, because the next row may have been deleted since

@@ -38,8 +38,8 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
    */
   void requireSameTypes() {
     for (var instance : state.instances()) {
-      // Skip instances whose offset has an application-defined type, because such an offset may
-      // hold a separate position for each entity type.
+      // Skip instances whose offset is not a Sequence, because an offset of an application-defined
+      // type may hold a separate position for each entity type.
       if (SourcePositions.numberOf(state.offsetOf(instance.key())).isPresent()) {
         var read = feedsOf(instance);
         for (var feed : read) {

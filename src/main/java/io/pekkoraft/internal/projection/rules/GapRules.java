@@ -14,8 +14,8 @@ import org.apache.pekko.Done;
  * Handles the requests that update the {@link ProjectionGap} of a build. A <em>build</em> is one
  * pass of a projection over the events. It begins when the projection is created, or when a
  * <em>rebuild</em> makes the projection process all events again. Deleted events may stay in the
- * store for a while before they are physically removed. A build has a <em>gap</em> if such events
- * were removed before the build had processed them.
+ * store for a while before they are physically removed. A build normally has a <em>gap</em> if such
+ * events were removed before the build had processed them.
  *
  * <p>There are three requests:
  *
@@ -24,12 +24,12 @@ import org.apache.pekko.Done;
  *       operator accepts that the build continues without the missing events.
  *   <li>{@link ChangeConsent} records that an operator agrees to a gap in advance, before any event
  *       is known to be missing ({@code GIVE}). If a gap is found later, the same kind of request
- *       turns that consent into an accepted gap ({@code USE}).
+ *       can turn that consent into an accepted gap ({@code USE}).
  *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
  *       offset of the store's latest write just before the build first reads that tag or type. The
- *       build still reads the earlier events, except those of entities that had by then been
- *       deleted as a whole, for example with the command {@code delete-entity}. The build ignores
- *       such entities in that tag or type. See {@link SourceStarts}.
+ *       start is not the offset at which reading begins. It concerns entities that are deleted as a
+ *       whole, for example with the command {@code delete-entity}. If such an entity was deleted at
+ *       or before the start, the build ignores it in that tag or type. See {@link SourceStarts}.
  * </ul>
  */
 record GapRules(StoredBuild build) {

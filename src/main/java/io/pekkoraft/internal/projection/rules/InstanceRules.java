@@ -35,9 +35,10 @@ import org.apache.pekko.Done;
  */
 record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   /**
-   * Records an instance with its sources, and assigns to it the slices of these sources that no
-   * other instance is using. A request without sources keeps the recorded sources, and only clears
-   * the mark that the instance is given up.
+   * Records an instance with its sources. The instance receives each slice of these sources that is
+   * free, such as a slice that is not assigned to any instance (see {@link SliceHandover}). A
+   * request without sources keeps the recorded sources, and clears the mark that the instance is
+   * given up.
    */
   RequestDecision<Done> register(Register request) {
     var before = state.instanceOrNew(request.key());
@@ -127,16 +128,17 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Rejects the request if one of its sources overlaps with a recorded source of {@code other} in a
-   * way that would repeat or miss events. {@code other} may be the requesting instance itself, in
-   * which case two sources with the same slice range are always allowed.
+   * Checks the sources of the request for overlaps with the recorded sources of {@code other}. The
+   * overlaps that the rules below reject could make the projection repeat or miss events. {@code
+   * other} may be the requesting instance itself, in which case two sources with the same slice
+   * range are always allowed.
    *
    * <p>Two queries by slices of one entity type may overlap, because {@link SliceHandover} then
    * moves the common slices from one instance to the other. However, their ranges must differ,
    * unless {@code other} reads only slice ranges and owns none of their slices.
    *
    * <p>For all other pairs of queries, the rule depends on whether the projection has a view. With
-   * a view, an overlap in the sense of {@link Feed#mayOverlap} is rejected, because the view would
+   * a view, an overlap in the sense of {@link Feed#mayOverlap} is rejected, because the view could
    * get the common events twice or not at all. Without a view, only a switch between a query by
    * slices and another kind of query, such as a query by tag, is rejected. A request that also
    * lists the recorded source reads both queries, so it is not a switch.

@@ -13,8 +13,9 @@ import org.apache.pekko.Done;
  * projection fills). A <em>large change</em> is a change that does not fit into one Raft command.
  * Its data is first stored in pieces that have no effect, and then a single write commits them all.
  * Afterward, the pieces are applied to the rows in several batches, with one Raft command for each
- * batch: see {@link ViewChange}. Until the last batch has been applied, reads of the view wait. Any
- * other write to the projection is handled only after the remaining batches have been applied.
+ * batch: see {@link ViewChange}. Until the last batch has been applied, requests to read these rows
+ * wait. Any other write to the projection is handled only after the remaining batches have been
+ * applied.
  */
 final class LargeChangeRules {
   private LargeChangeRules() {}

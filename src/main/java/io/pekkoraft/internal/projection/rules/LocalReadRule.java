@@ -38,8 +38,8 @@ public final class LocalReadRule {
   private LocalReadRule() {}
 
   /**
-   * Answers a read from the data of a replica, if the replica meets both conditions in the class
-   * comment.
+   * Answers a read from the data of a replica, if that data shows that the replica meets both
+   * conditions in the class comment.
    *
    * @param lastCommit any of the offsets that the run has stored with its last commit
    * @return the result of the read, or empty if the leader must answer the read instead

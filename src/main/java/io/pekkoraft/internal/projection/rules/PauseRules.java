@@ -8,16 +8,17 @@ import io.pekkoraft.internal.store.schema.RequestDecision;
 
 /**
  * Pauses and resumes a whole projection or one of its instances (the part of the projection that
- * has one {@code ProjectionId}). During a rebuild, which processes all events again, pausing an
- * instance affects both the served build (the offsets and rows that readers use) and the build that
- * the rebuild is filling.
+ * has one {@code ProjectionId}). A view (a set of tables that a projection fills) can be rebuilt by
+ * processing all events again. During such a rebuild, pausing an instance affects both the served
+ * build (the offsets and rows that readers use) and the build that the rebuild is filling.
  */
 record PauseRules(StoredBuild build) {
   RequestDecision<Boolean> setPaused(SetPaused request) {
     var state = build.state(request.key());
     var before = state.pauseOf(request.key());
     return change -> {
-      // Do nothing if another pause or resume has taken effect since the caller read the state.
+      // Do nothing if another pause or resume has replaced the pause state that the caller has
+      // read.
       if (before.at() != request.basedOn()) {
         return before.isPaused();
       }

@@ -30,9 +30,9 @@ import org.apache.pekko.Done;
  * the old build until the rebuild has finished.
  *
  * <p>During a rolling update, different releases write to the same view. A release is rejected if
- * it would damage the view, for example because it declares a different key type for an existing
- * table. This class also handles an operator's rollback, which allows an older release to overwrite
- * the rows of a newer release.
+ * this class finds that it could damage the view, for example because it declares a different key
+ * type for an existing table. This class also handles an operator's rollback, which allows an older
+ * release to overwrite the rows of a newer release.
  */
 record RegistrationRules(StoredBuild build) {
   RequestDecision<Registration> register(Register request) {
@@ -78,9 +78,9 @@ record RegistrationRules(StoredBuild build) {
       return view.refilling(ids, offset);
     }
     // An index is complete if it covers all rows. If this instance declares an index that is not
-    // complete, store this instance's list of indexes, so that they are computed for the existing
-    // rows. Otherwise keep the stored list. An index that only another release declares then stays
-    // complete until this instance writes a row.
+    // recorded as complete, store this instance's list of indexes, so that they are computed for
+    // the existing rows. Otherwise keep the stored list. An index that only another release
+    // declares then stays complete until this instance writes a row.
     return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 

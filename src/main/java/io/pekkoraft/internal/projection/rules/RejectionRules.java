@@ -15,8 +15,8 @@ import org.apache.pekko.Done;
 
 /**
  * Prevents readers from querying a view (a set of tables that a projection fills) while one of its
- * projection instances is <em>rejected</em>, that is, could not start because events of its source
- * had been deleted.
+ * projection instances is <em>rejected</em>, that is, could not begin to read its first source
+ * because events of that source had been deleted.
  *
  * <p>If one of four instances is rejected, the other three still write their rows. Without these
  * rules, a query would return three quarters of its result and no error. The rejection is therefore
@@ -25,8 +25,8 @@ import org.apache.pekko.Done;
  */
 record RejectionRules(StoredBuild build) {
   /**
-   * Stores a rejection. The request may arrive late, so it is ignored if the instance, or another
-   * instance that reads the same events, has started in the meantime.
+   * Stores a rejection. The request may arrive late, so it is ignored if the rejection no longer
+   * applies, for example because the instance has begun to read its source in the meantime.
    */
   RequestDecision<Done> record(RecordRejection request) {
     var rejection = request.rejection();
@@ -55,9 +55,9 @@ record RejectionRules(StoredBuild build) {
    * sources. That is the case if the rejected instance itself registers at least one source, or if
    * the sources of another instance may overlap with the rejected source.
    *
-   * <p>A partial overlap is enough. It occurs when the number of instances has changed, so that the
-   * slices of the rejected instance are divided among several instances. If one of those instances
-   * is rejected too, it stores its own rejection.
+   * <p>A partial overlap is enough. It can occur when the number of instances has changed, so that
+   * the slices of the rejected instance are divided among several instances. If one of those
+   * instances is rejected too, it stores its own rejection.
    */
   private static boolean isLifted(Rejection rejection, String instance, List<Feed> sources) {
     return sources.stream()

@@ -186,8 +186,8 @@ final class StoredBuild {
   }
 
   /**
-   * Reads the record of the events that a build has missed or is allowed to miss, because they were
-   * deleted before the build read them.
+   * Reads the record of the events that a build has missed or is allowed to miss, for example
+   * because they were deleted before the build read them.
    *
    * @param buildKeys the storage keys of any build of this projection. The build need not have
    *     started: if an operator forces a rebuild, the record is written before the new build starts
@@ -197,10 +197,10 @@ final class StoredBuild {
   }
 
   /**
-   * Returns the instances that could not start because events of their source had been deleted. The
-   * application's reads of the view fail while there is such an instance, so each of these reads
-   * checks the list. The list is therefore stored apart from the rest of the {@link ProjectionGap},
-   * which these reads do not need.
+   * Returns the instances that are recorded as unable to start because events of their source had
+   * been deleted. The application's reads of the view fail while the served build has such an
+   * instance, so each of these reads checks the list. The list is therefore stored apart from the
+   * rest of the {@link ProjectionGap}, which these reads do not need.
    */
   List<ProjectionGap.Rejection> rejections() {
     return store.get(keys.rejections()).map(ProjectionRecords::rejections).orElse(List.of());

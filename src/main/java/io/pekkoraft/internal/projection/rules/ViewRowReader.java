@@ -42,8 +42,8 @@ final class ViewRowReader {
   private static final int PAGE_BYTES = 128 << 10;
 
   /**
-   * The number of bytes that is counted for each page in addition to its rows. It accounts for the
-   * size of an empty page in the response, and for the work of the scan.
+   * The number of bytes that is counted for each page of a scan in addition to its rows. It
+   * accounts for the size of an empty page in the response, and for the work of the scan.
    */
   private static final int EMPTY_PAGE_BYTES = 128;
 

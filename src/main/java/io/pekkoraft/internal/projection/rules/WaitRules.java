@@ -135,9 +135,10 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if it is certain that the view has reached the goal in the given feeds. Finding no
-   * unprocessed entries is not sufficient, because an event may have been deleted, and have
-   * disappeared from its feed, before the view read it.
+   * Returns true if nothing is left for the view to process in the given feeds. The caller has
+   * already found no unprocessed entries in these feeds. That alone is not sufficient, because an
+   * event may have been deleted, and have disappeared from its feed, before the view read it. The
+   * result is false if the method cannot be certain.
    */
   private boolean hasNothingLeft(List<Position> open) {
     var needed = SourceStarts.neededAfter(state, open);
@@ -154,9 +155,9 @@ final class WaitRules {
   }
 
   /**
-   * Returns true if the goal is an event, and the projection may have skipped that event or an
-   * earlier event of its entity. The reader's node then fails the wait. The projection keeps a list
-   * of its skips, but a record in that list does not always identify the event exactly.
+   * Returns true if the goal is an event, and the projection's list of skips has a record that may
+   * refer to that event or to an earlier event of its entity. The reader's node then fails the
+   * wait. A record in that list does not always identify the skipped event exactly.
    *
    * <p>The list is ignored for {@link WaitGoal.Current}. That goal covers all earlier writes, so a
    * single skip would otherwise make every later wait of that kind fail.

@@ -16,8 +16,8 @@ import org.apache.pekko.Done;
  *
  * <p>The instance receives its events from a live query of the store. At 200 writes per second,
  * each event would otherwise need its own response from the store and its own replicated commit to
- * the view, which doubles the cost of a write. So each time the store notifies the query of new
- * events, a <em>pause</em> begins. The query still delivers those events and all older ones at
+ * the view, which doubles the cost of a write. So when the store notifies the query of new events,
+ * a <em>pause</em> normally begins. The query still delivers those events and all older ones at
  * once. Only the events that are written during the pause wait, and are delivered together when it
  * ends. A pause therefore delays neither a backlog nor the first event after a quiet period.
  *

@@ -55,14 +55,14 @@ final class DroppedEntries {
 
   /**
    * The time that an entry may take to travel from the query to the run. If the entry has not
-   * arrived by then and the run is idle, a {@link SourceTrial} is started.
+   * arrived by then and the run is idle, a {@link SourceTrial} is normally started.
    */
   private static final Duration PATIENCE = Duration.ofMillis(50);
 
   /**
-   * The number of calls of {@link #observe}, which occur about once a second, between two searches
-   * for unprocessed entries while the run is idle. The search asks the store, and therefore also
-   * finds entries that no query of the run has read.
+   * The usual number of calls of {@link #observe}, which occur about once a second, between two
+   * searches for unprocessed entries while the run is idle. The search asks the store, and
+   * therefore also finds entries that no query of the run has read.
    */
   private static final int POLLS_PER_SEARCH = 10;
 
@@ -193,8 +193,8 @@ final class DroppedEntries {
 
     /**
      * The phase that gives the entry at the offset {@code expected} time to arrive at the run. If
-     * the entry does not arrive, a trial starts. While the run is not idle, the phase waits again
-     * instead.
+     * the entry does not arrive, a trial normally starts. While the run is not idle, the phase
+     * waits again instead.
      */
     private Behavior<Message> patient(long expected) {
       timers.startSingleTimer(Simple.PATIENCE_ELAPSED, PATIENCE);
@@ -248,8 +248,9 @@ final class DroppedEntries {
     }
 
     /**
-     * The phase that stores {@code end} as the offset. It skips the write if the run has received
-     * an envelope since the trial started, has already reached {@code end}, or is stopping.
+     * The phase that stores {@code end} as the offset. It skips the write if the run is not idle,
+     * has changed its position since the trial started, has already reached {@code end}, or is
+     * stopping.
      *
      * <p>This write cannot race with the commit of a new envelope. The phase sets {@link #saved}
      * before it checks whether the run is idle, and a new envelope ends the run's idleness before
@@ -332,8 +333,9 @@ final class DroppedEntries {
     }
 
     /**
-     * Returns true if the run has reached the given offset. Also returns true if the application
-     * uses its own offset type, because this class cannot advance such offsets.
+     * Returns true if the run's position ({@link #start}) is a {@link Sequence} that has reached
+     * the given offset. Also returns true if that position is an offset of a type that the
+     * application has defined, because this class cannot advance such offsets.
      */
     private boolean hasArrived(long offset) {
       var start = start();

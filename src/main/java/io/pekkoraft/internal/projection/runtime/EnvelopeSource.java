@@ -20,8 +20,8 @@ import scala.jdk.javaapi.OptionConverters;
 /**
  * A common representation of Pekko's Java and Scala {@code SourceProvider}, so that the code that
  * runs a projection does not have to distinguish between the two APIs. It also holds the options
- * that determine how a new instance of the projection starts. A projection has one instance for
- * each {@code ProjectionId}.
+ * that determine how an instance of the projection starts. A projection has one instance for each
+ * {@code ProjectionId}.
  *
  * @param provider the source provider that the application has passed
  * @param open opens the stream of envelopes, given a function that reads the stored offset

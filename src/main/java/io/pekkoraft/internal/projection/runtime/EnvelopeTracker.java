@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The run needs to know how large an envelope is, and whether a query can resume directly after
  * it. A query may be unable to do so if an event adapter has split one event into several
  * <em>parts</em> (see {@link SharedOffset}). An envelope contains neither fact, and the
- * application's source is opaque. The event store's queries inside the source therefore notify this
- * class of each <em>element</em>, which is a value that a query emits and from which the source
- * makes an envelope. This class matches the elements with the envelopes by their offsets.
+ * application's source is opaque. The event store's queries inside the source therefore normally
+ * notify this class of each <em>element</em>, which is a value that a query emits and from which
+ * the source makes an envelope. This class matches the elements with the envelopes by their
+ * offsets.
  *
  * <p>Only the run's stream calls {@link #receive}. The other methods are thread-safe, because the
  * source may contain an asynchronous boundary.
@@ -99,8 +100,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private final Map<Object, SharedOffset> sharedOffsets = new ConcurrentHashMap<>();
 
   /**
-   * The pending envelopes, oldest first. The run's stream adds them, and {@link #committedUpTo}
-   * removes them.
+   * The pending envelopes that are tracked individually (see {@link #MAX_PENDING}), oldest first.
+   * The run's stream adds them, and {@link #committedUpTo} removes them.
    */
   private final Queue<Pending> pending = new ConcurrentLinkedQueue<>();
 
@@ -253,8 +254,9 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   }
 
   /**
-   * Returns true if a query has already read stored events or durable states beyond the offset of
-   * the given envelope, so that further envelopes will probably follow immediately.
+   * Returns true if the envelope's offset is a {@link Sequence} and the latest read of a query has
+   * returned stored events or durable states beyond it, so that further envelopes will probably
+   * follow immediately.
    */
   boolean hasReadBeyond(ReceivedEnvelope<E> received) {
     return received.offset() instanceof Sequence offset && offset.value() < lastRead.get();

@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * or rebuild it so that it processes its source again. The actor polls the stored state once per
  * second. A paused instance is in the phase {@code running}, with a run that reads nothing, as in
  * Pekko's own projections. An instance of a dropped projection is in the phase {@code waiting}
- * until a newly started instance creates the projection again.
+ * until the projection is created again, normally by a newly started instance.
  *
  * <p>An instance that fills a view (a set of tables in the event store) has two actors, so that it
  * can update the old and the new rows independently during a rebuild. The old rows with their
@@ -107,8 +107,8 @@ final class InstanceActor<O, E> {
   /** The only interface through which other classes control the actor. */
   interface Handle {
     /**
-     * Stops the instance. The returned stage completes when the actor has stopped. Stopping waits
-     * for the handler to finish, but does not wait for a back-off delay.
+     * Stops the actor. The returned stage completes when the actor has stopped. Stopping waits for
+     * the handler to finish, but does not wait for a back-off delay.
      */
     CompletionStage<Done> stop();
   }
@@ -284,7 +284,7 @@ final class InstanceActor<O, E> {
 
   /**
    * The phase after a directive has been detected. The run stores its offset and stops, and then
-   * the next run starts without a delay.
+   * the actor returns to {@link #starting} without a delay.
    */
   private Behavior<Message> restarting(ProjectionRun<O, E> run) {
     run.stop();
@@ -483,8 +483,8 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * Starts the instance after a directive. The failure count is reset, so that the instance has its
-   * full number of restarts again.
+   * Starts the instance again, for example after a directive. The failure count is reset, so that
+   * the instance has its full number of restarts again.
    */
   private Behavior<Message> startingAfresh() {
     progress.forgetFailures();
@@ -523,8 +523,9 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * Returns the delay before the next restart. The delay doubles with each failed run up to the
-   * configured maximum, like the back-off of Pekko's {@code RestartSource}.
+   * Returns the delay before the next restart. Apart from a random jitter, the delay doubles with
+   * each failed run up to the configured maximum, like the back-off of Pekko's {@code
+   * RestartSource}.
    */
   private Duration backoffAfter(int failedRuns) {
     var doubled = Math.scalb((double) restarts.minBackoff().toMillis(), failedRuns - 1);

@@ -61,15 +61,16 @@ final class InstanceDirectives {
   private InstanceDirectives() {}
 
   /**
-   * Returns true if a directive has been issued since the instance last started. The directives are
-   * a rebuild, a drop, an order to skip an event, a pause, a resume and a rollback. The start of a
-   * view's rebuild does not count for the actor that keeps updating the old build. A rollback
-   * lowers the stored version number of the view, so that an older release of the application may
-   * write to the view again. A resume counts even if the instance is not paused, so that an
-   * operator can restart a failed instance without waiting for its back-off delay.
+   * Returns true if the state {@code now} shows a new directive since the instance last started.
+   * The directives are a rebuild, a drop, an order to skip an event, a pause, a resume and a
+   * rollback. The start of a view's rebuild does not count for the actor that keeps updating the
+   * old build. A rollback lowers the stored version number of the view, so that an older release of
+   * the application may write to the view again. A resume counts even if the instance is not
+   * paused, so that an operator can restart a failed instance without waiting for its back-off
+   * delay.
    *
-   * <p>Also returns true if the instance has taken over slices from another instance, or has lost
-   * slices to one.
+   * <p>Some other changes also require a restart. For example, the method returns true if the
+   * instance has taken over slices from another instance, or has lost slices that it was reading.
    *
    * @param begunIn the state in which the instance last started
    */
@@ -85,8 +86,8 @@ final class InstanceDirectives {
    * Returns the reason why the instance must not start a run now, or empty if it may start.
    *
    * @param first the first state that the instance read. If the projection had already been dropped
-   *     in that state, the instance was started after the drop. It then does not wait, and its run
-   *     creates the projection again
+   *     in that state, the instance was started after the drop. That drop is then no reason to
+   *     wait, because the instance is meant to create the projection again
    */
   static Optional<Wait> reasonToWait(
       ProjectionState first, ProjectionState now, String key, BuildSelector selector) {
@@ -101,9 +102,9 @@ final class InstanceDirectives {
   }
 
   /**
-   * Returns true if the state {@code now} is missing a build, a pause, a resume or an offset that
-   * the instance has already seen. This happens if the state was read from a replica that is
-   * behind, or if a write has been lost.
+   * Returns true if the state {@code now} is missing a build that the instance has already seen, or
+   * a pause, a resume or an offset that it has seen in the same build. This happens, for example,
+   * if the state was read from a replica that is behind, or if a write has been lost.
    *
    * @param offsets the offsets that the instance has read or committed since it last started
    */

@@ -38,8 +38,8 @@ final class InstanceProgress {
    *
    * @param place a description that identifies the envelope without revealing its content
    * @param offset the offset with which an operator can skip the envelope
-   * @param endsRun true if the failure terminates the run, and false if the envelope is retried or
-   *     skipped
+   * @param endsRun true if the failure is expected to terminate the run, and false if the envelope
+   *     is retried or skipped
    */
   record EnvelopeFailed(Throwable cause, String place, String offset, boolean endsRun)
       implements Event {}
@@ -48,9 +48,9 @@ final class InstanceProgress {
   record UpkeepFailed(Throwable cause) implements Event {}
 
   /**
-   * The number of idle checks after which the failures of the instance are forgotten, as they are
-   * after a commit. The {@link InstanceActor} checks the run about once a second. A check is idle
-   * if the run has handled and committed all its envelopes.
+   * The number of idle checks of one run after which the failures of the instance are forgotten, as
+   * they are after a commit. The {@link InstanceActor} checks the run about once a second. A check
+   * is idle if the run has handled and committed all its envelopes.
    */
   private static final int IDLE_POLLS = 60;
 

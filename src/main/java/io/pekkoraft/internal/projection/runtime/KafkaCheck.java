@@ -21,7 +21,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>The offsets of the projection are stored in the event store, not in Kafka. After a rebalance,
  * however, a consumer reads from the position that {@code auto.offset.reset} or the committed
  * offsets of its consumer group specify, until its source has looked up the stored offsets. With
- * {@code auto.offset.reset=latest}, for example, it would jump over unprocessed records.
+ * {@code auto.offset.reset=latest}, for example, it could jump over unprocessed records.
  *
  * <p>A forward jump in the offsets does not prove that records were skipped, because transactions
  * and compaction also leave gaps between offsets. A backward jump is ambiguous too: it may be a
@@ -128,12 +128,12 @@ final class KafkaCheck {
   }
 
   /**
-   * Fails if a partition has been truncated to before its processed offset, or if its topic has
-   * been re-created since this run first saw it. Before it fails, the method records in the event
-   * store that the projection has missed records, because the loss can no longer be detected once
-   * the new partition has grown past the old offset.
+   * Fails if it detects that a partition has been truncated to before its processed offset, or that
+   * its topic has been re-created since this run first saw it. Before it fails, the method records
+   * in the event store that the projection has missed records, because the loss can no longer be
+   * detected once the new partition has grown past the old offset.
    *
-   * @param processedTo the offset of the last processed record, by partition name
+   * @param processedTo the offset of the last record that counts as processed, by partition name
    */
   private void requireProcessedRecords(Map<String, Long> processedTo) {
     var existing = admin.topics();
@@ -180,9 +180,9 @@ final class KafkaCheck {
   }
 
   /**
-   * Searches the fields of a source provider, and of any providers nested in it, for Kafka's {@code
-   * ConsumerSettings}. Reflection is needed because Pekko's {@code KafkaSourceProvider} has no
-   * accessor for the settings.
+   * Searches the fields of a source provider, and of the providers nested in it up to a limited
+   * depth, for Kafka's {@code ConsumerSettings}. Reflection is needed because Pekko's {@code
+   * KafkaSourceProvider} has no accessor for the settings.
    */
   private static Optional<Object> settingsIn(Object owner, int depth) {
     if (owner.getClass().getSimpleName().equals("ConsumerSettings")) {

@@ -28,22 +28,22 @@ import scala.jdk.javaapi.CollectionConverters;
  * Tracks the offsets of one {@link ProjectionRun} (one execution of a projection instance): the
  * stored offsets as the run last read or wrote them, and the latest offsets that its source has
  * delivered. Each stored offset has a <em>revision</em>, which increases with each write of that
- * offset. The run's next commit is based on the known revisions, so that the store can reject the
- * commit if another run has changed one of its offsets in the meantime.
+ * offset. The run's next commit is normally based on the known revisions, so that the store can
+ * reject the commit if another run has changed one of its offsets in the meantime.
  *
  * <p>A source with a {@link MergeableOffset}, such as Kafka's, has a separate offset for each
  * partition, and partitions move between the instances while they are running. After such a
  * rebalance, the source may deliver a partition from its beginning, or from an outdated offset that
  * another instance has since moved past. The source then repeats envelopes that have already been
  * processed. The revisions do not prevent a second commit for them, because this run may already
- * know the latest revision. The run therefore drops envelopes whose offsets are numbers and are not
- * beyond the <em>position</em> of their partition, which is the latest delivered offset or else the
- * stored offset.
+ * know the latest revision. The run therefore normally drops envelopes whose offsets are numbers
+ * and are not beyond the <em>position</em> of their partition, which is the offset of the latest
+ * envelope that was not dropped, or else the stored offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the
  * application's serializer runs, which may block. The {@link InstanceActor} must not block, and
- * therefore never calls this class.
+ * therefore never takes the monitor.
  */
 final class KnownOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(KnownOffsets.class);
@@ -65,7 +65,7 @@ final class KnownOffsets {
   /**
    * The latest offsets that the source has delivered, which may not be committed yet. A source may
    * request its start offset again, as Kafka's source does after a rebalance. The source must then
-   * continue after these offsets, because otherwise the projection's handler would receive the
+   * continue after these offsets, because otherwise the projection's handler could receive the
    * buffered envelopes twice.
    */
   private final Map<Name, Object> received = new LinkedHashMap<>();
@@ -132,9 +132,9 @@ final class KnownOffsets {
    * Updates the offsets of partitions from the stored state. Other instances may have advanced the
    * partitions that this run is about to take over or to get back in a rebalance.
    *
-   * @throws IllegalStateException if an operator has set the offset of a partition since this run
-   *     last read that offset. The run must then restart, because the source might not continue
-   *     from the new offset by itself
+   * @throws IllegalStateException if the stored offset of a partition has changed, and the new
+   *     value was not written by a run but, for example, by an operator. The run must then restart,
+   *     because the source might not continue from the new offset by itself
    */
   synchronized void learnPartitions(ProjectionState state) {
     for (var offset : state.offsets()) {
@@ -156,10 +156,10 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns true if this run may replace its known offset of a partition with an offset that
-   * another run has stored.
+   * Returns true if this run may replace its known offset of a partition with an offset that it has
+   * read from the store.
    *
-   * <p>This run may have received envelopes that it has not committed yet, and the other run may
+   * <p>This run may have received envelopes that it has not committed yet, and another run may
    * already have committed the same envelopes. This run must then keep the old revision, so that
    * the store rejects its commit. That is not necessary if envelopes may be processed more than
    * once.
@@ -189,7 +189,8 @@ final class KnownOffsets {
   /**
    * Records the offset of an envelope from a source that has partitions.
    *
-   * @return true if the envelope is new, and false if it is a redelivery that must be dropped
+   * @return true if the envelope counts as new, and false if it is a redelivery that must be
+   *     dropped
    * @throws IllegalStateException if envelopes must not be processed more than once, and this
    *     envelope is neither clearly new nor clearly a redelivery, because its offset has advanced
    *     in one partition and moved backwards in another
@@ -257,14 +258,14 @@ final class KnownOffsets {
   }
 
   /**
-   * Returns true if the application's source has split one element into several envelopes with the
-   * same offset, and this envelope is a further one of them. Such an envelope differs from the
-   * previous envelope, and must not be dropped silently as a redelivery. It is passed on to {@link
-   * SourceOrder}, which normally fails the run, because a restart between the two envelopes would
-   * lose the second.
+   * Returns true if the application's source appears to have split one element into several
+   * envelopes with the same offset, and this envelope is a further one of them. Such an envelope
+   * differs from the previous envelope, and must not be dropped silently as a redelivery. It is
+   * passed on to {@link SourceOrder}, which normally fails the run, because a restart between the
+   * two envelopes would lose the second.
    *
-   * <p>An envelope that is itself a Kafka {@code ConsumerRecord} has not been split, so the result
-   * for it is always false.
+   * <p>An envelope that is itself a Kafka {@code ConsumerRecord} is assumed not to have been split,
+   * so the result for it is always false.
    */
   private boolean isFurtherPart(Map<Name, Object> offsets, Object envelope) {
     return lastDelivery != null

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * a projection.
  *
  * <p>If the application's source splits an event into two envelopes with the same offset, {@link
- * SourceOrder} detects this only at the second envelope, and stops the run. By then, the offset of
- * the first envelope could have been committed, and the second envelope would be lost after the
- * restart. If the second envelope follows immediately, this stage still holds the first envelope
- * when the run stops, and drops it.
+ * SourceOrder} detects this only at the second envelope, and then normally stops the run. By then,
+ * the offset of the first envelope could have been committed, and the second envelope would be lost
+ * after the restart. If the second envelope follows immediately, this stage still holds the first
+ * envelope when the run stops, and drops it.
  *
  * <p>The stage does not use a timer. It sends itself an asynchronous callback, which the stream
  * runs as soon as it has no synchronous work left.

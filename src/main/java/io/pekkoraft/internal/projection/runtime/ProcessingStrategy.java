@@ -90,8 +90,8 @@ public abstract class ProcessingStrategy<E> {
   /**
    * Creates the handler and the stream stages for one run.
    *
-   * @param isStepwise true if a view must commit its envelopes one by one, so that a test can
-   *     observe each commit
+   * @param isStepwise true if a view must commit its envelopes one by one where possible, so that a
+   *     test can observe each commit
    */
   abstract Started<E> create(ProjectionRun<?, E> run, boolean isStepwise);
 

@@ -80,8 +80,8 @@ import scala.concurrent.ExecutionContextExecutor;
  * was created or since a rebuild started. A <em>rebuild</em> lets the projection process all events
  * again, in a new build. The run also records in the store which <em>feeds</em> its source reads. A
  * feed is the ordered sequence of events, durable state changes or persistence ids that a query
- * reads, such as all events with one tag. If a source reads by slices, the store records which
- * instance <em>owns</em> each slice, and one instance can take over slices from another.
+ * reads, such as all events with one tag. If a source reads the store by slices, the store records
+ * which instance <em>owns</em> each slice, and one instance can take over slices from another.
  *
  * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
  * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
@@ -203,8 +203,8 @@ final class ProjectionRun<O, E> {
    * Starts the run's first steps and returns the rest of the run as a stream, which may be
    * materialized only once. The materialized value completes when the run has finished.
    *
-   * @param isStepwise true if a view must commit its envelopes one by one, so that a test can
-   *     observe each commit
+   * @param isStepwise true if a view must commit its envelopes one by one where possible, so that a
+   *     test can observe each commit
    */
   Source<Done, CompletionStage<Done>> stream(boolean isStepwise) {
     var opened = onExecutor(() -> begin(isStepwise));
@@ -254,7 +254,7 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Checks that the instance may start to read the given feeds. The check fails, for example, if
+   * Checks that the instance may start to read the given feeds. The check can fail, for example, if
    * the instance would miss deleted events, unless the application or an operator accepts that (see
    * {@link GapDetector}). The feeds are checked one at a time, because the check of one feed may
    * store such an acceptance, which then also covers the next feed.
@@ -281,11 +281,13 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Records the feeds of a query in the store, and returns the slice ranges of those feeds that
-   * this instance owns. The stage fails with {@link Interrupted}, which makes the {@link
-   * InstanceActor} start a new run, if the stored state requires a restart. For example, if slices
-   * have moved between instances, the offset from which the source was opened is outdated, and a
-   * new run must open the source again.
+   * Records the feeds of a query in the store, and returns the slice ranges of those feeds that the
+   * query may read. These are normally the ranges that this instance owns.
+   *
+   * <p>The stage fails with {@link Interrupted} if {@link InstanceDirectives#requireRestart} finds
+   * that the stored state requires a restart. The {@link InstanceActor} then normally starts a new
+   * run. For example, if slices have moved between instances, the offset from which the source was
+   * opened is outdated, and a new run must open the source again.
    */
   private CompletionStage<List<Share>> sharesOf(List<Feed> query) {
     sources.add(query);
@@ -305,10 +307,10 @@ final class ProjectionRun<O, E> {
 
   /**
    * Asks the application for the initial offset and stores it, if the source provides an initial
-   * offset, the instance has no stored offset, and the build does not stem from a rebuild. The
-   * application typically reads that offset from the database table in which the projection kept
-   * its offsets before it was migrated to this library. If the application returns no offset, that
-   * result is stored too, because the table may no longer exist at the next start.
+   * offset, the store has no offset record for the instance yet, and the build does not stem from a
+   * rebuild. The application typically reads that offset from the database table in which the
+   * projection kept its offsets before it was migrated to this library. If the application returns
+   * no offset, that result is stored too, because the table may no longer exist at the next start.
    *
    * @return the failure to obtain the offset if {@link #postponeIfSlicesMayMove} has postponed that
    *     failure, or empty otherwise
@@ -335,9 +337,9 @@ final class ProjectionRun<O, E> {
   /**
    * Handles a failure to obtain the initial offset. An instance that takes over slices from another
    * instance needs no initial offset, and the table from which the application reads that offset
-   * may have been removed long ago. The failure is therefore postponed while a takeover is
-   * possible: the returned stage completes with the failure, and the run throws it only if an
-   * envelope arrives before a takeover restarts the instance (see {@link #sharesOf}).
+   * may have been removed long ago. The failure is therefore postponed in case a takeover follows:
+   * the returned stage completes with the failure, and the run throws it only if an envelope
+   * arrives before a takeover restarts the instance (see {@link #sharesOf}).
    *
    * <p>If no instance owns slices, there is nothing to take over, and the returned stage fails.
    */
@@ -499,8 +501,8 @@ final class ProjectionRun<O, E> {
    * this method stops the run and rethrows the violation.
    *
    * <p>The order matters because the next run continues after the stored offset. For example, if
-   * envelope 5 arrives after a commit has stored offset 10, no run will ever process envelope 5.
-   * This method records such a loss in the store.
+   * envelope 5 first arrives after a commit has stored offset 10, the next run will not process
+   * envelope 5. This method records such a loss in the store if the check detects it.
    */
   void verifyOrder(Runnable check) {
     try {
@@ -717,10 +719,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Stores the given offsets. The store keeps a list of <em>skipped</em> events for operators, and
-   * the same commit adds the run's skips up to these offsets to that list. A run skips an event
-   * that it cannot process if the recovery strategy, the setting {@code skip-unreadable} or an
-   * operator tells it to (see {@link RunSkips}).
+   * Stores the given offsets. The same commit records the run's skips up to these offsets, for the
+   * list of <em>skipped</em> events that the store keeps for operators. A run skips an event that
+   * it cannot process if the recovery strategy, the setting {@code skip-unreadable} or an operator
+   * tells it to (see {@link RunSkips}).
    */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();
@@ -817,7 +819,7 @@ final class ProjectionRun<O, E> {
 
   /**
    * Returns a flow that turns an upstream failure into a normal completion. The flow records the
-   * failure, and the run fails with it after the stream has drained.
+   * failure, and the run fails after the stream has drained, normally with that failure.
    */
   <T> Flow<T, T, NotUsed> endingOnFailure() {
     return Flow.<T>create()

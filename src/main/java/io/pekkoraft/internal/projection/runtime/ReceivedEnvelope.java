@@ -18,8 +18,9 @@ import org.apache.pekko.projection.ProjectionContext;
  * with other parts, or with the preceding event.
  *
  * @param ordinal the number of envelopes that the run received before this one
- * @param isPlaceToResume false if this envelope is, or may be, a part without an offset of its own.
- *     A source that restarts from the offset of such a part would deliver the part again
+ * @param isPlaceToResume false if the run knows or suspects that this envelope is a part without an
+ *     offset of its own. A source that restarts from the offset of such a part would deliver the
+ *     part again
  * @param partOf the offset of the whole event, if this envelope is known to be a part without an
  *     offset of its own. It identifies the event, which the shared offset cannot do
  * @param bytes an estimate of the envelope's size: the bytes that this event store's queries have

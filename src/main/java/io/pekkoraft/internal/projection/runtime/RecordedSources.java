@@ -33,7 +33,7 @@ final class RecordedSources {
     /**
      * Writes the list of feeds, and returns a stage that completes when the store has accepted it.
      *
-     * @param all all feeds that the run has read so far
+     * @param all the run's whole list of feeds
      * @param added the feeds in {@code all} that the run has not written before
      */
     CompletionStage<?> apply(List<Feed> all, List<Feed> added);

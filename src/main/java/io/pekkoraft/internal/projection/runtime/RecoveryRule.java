@@ -63,19 +63,20 @@ record RecoveryRule(int retries, Duration delay, boolean skips) {
   }
 
   /**
-   * Returns true if the envelope may be skipped after the given failure. A failure that {@link
-   * #isFaultOfOthers} recognizes as unrelated to the envelope, such as a full disk in the event
-   * store, does not allow a skip, because all following envelopes would fail and be skipped too.
+   * Returns true if the strategy may skip the envelope after the given failure. A failure that
+   * {@link #isFaultOfOthers} recognizes as unrelated to the envelope, such as a full disk in the
+   * event store, does not allow a skip, because all following envelopes could fail and be skipped
+   * too.
    */
   boolean skipsAfter(Throwable failure) {
     return skips && ExceptionCauses.of(failure).stream().noneMatch(RecoveryRule::isFaultOfOthers);
   }
 
   /**
-   * Returns true if the exception indicates a problem with the event store, a Raft group or the
-   * serialization of a view's rows, rather than with the envelope. A view is a set of tables in the
-   * event store that a projection fills. A handler can throw such an exception because it may
-   * itself call the store or a Raft group, for example to read a view.
+   * Returns true for certain exceptions that indicate a problem with the event store, a Raft group
+   * or the serialization of a view's rows, rather than with the envelope. A view is a set of tables
+   * in the event store that a projection fills. A handler can throw such an exception because it
+   * may itself call the store or a Raft group, for example to read a view.
    */
   private static boolean isFaultOfOthers(Throwable cause) {
     if (cause instanceof CommandRefused refused) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * would hide the skip. If it were stored earlier, the next run could process an envelope that is
  * listed as skipped.
  *
- * <p>An envelope is skipped because of the recovery strategy, because of the setting {@code
+ * <p>An envelope can be skipped because of the recovery strategy, because of the setting {@code
  * skip-unreadable}, or because an operator has requested it. The identifiers in this class call an
  * operator's request an <em>order</em>. This class is thread-safe.
  */
@@ -72,8 +72,8 @@ final class RunSkips {
   }
 
   /**
-   * Returns true if the run has skipped an envelope at an operator's request, but has not committed
-   * the skip yet.
+   * Returns true if the run has received an envelope and skipped it at an operator's request, but
+   * has not committed the skip yet.
    */
   boolean hasUnstoredOrder() {
     return withOffset.stream().anyMatch(it -> it.skip().reason() == Reason.OPERATOR);

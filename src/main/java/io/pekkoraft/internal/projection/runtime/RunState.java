@@ -43,7 +43,7 @@ final class RunState<E> {
     REGISTERING,
     /**
      * The run is registered and may write to the store. If the instance is new and its source
-     * provides an initial offset, the run stores that offset in this phase.
+     * provides an initial offset, the run normally stores that offset in this phase.
      */
     STORING_INITIAL_OFFSET,
     /**
@@ -73,8 +73,8 @@ final class RunState<E> {
   /**
    * The {@link Ending} and the failure of a run, combined so that both can be updated atomically.
    *
-   * @param failure the run's first failure, which becomes the result of the run; empty if nothing
-   *     has failed
+   * @param failure the run's first recorded failure, which normally becomes the result of the run;
+   *     empty if no failure has been recorded
    */
   private record Outcome(Ending ending, Optional<Throwable> failure) {
     Outcome stopped() {

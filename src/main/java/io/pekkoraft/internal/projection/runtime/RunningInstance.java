@@ -30,10 +30,10 @@ import scala.jdk.javaapi.OptionConverters;
  * ProjectionBehavior} and {@code ProjectionManagement} control it.
  *
  * <p>The envelopes are processed by {@link InstanceActor}s that this class spawns. The management
- * operations only read and write the event store and do not involve those actors, so they also
- * respond while a handler is blocked. A <em>view</em> is a set of tables in the event store that a
- * projection fills, and a <em>rebuild</em> fills new rows from the first event while readers are
- * still served the old rows. This class is thread-safe.
+ * methods of this class only read and write the event store and do not involve those actors, so
+ * they also respond while a handler is blocked. A <em>view</em> is a set of tables in the event
+ * store that a projection fills, and a <em>rebuild</em> fills new rows from the first event while
+ * readers are still served the old rows. This class is thread-safe.
  */
 final class RunningInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
 

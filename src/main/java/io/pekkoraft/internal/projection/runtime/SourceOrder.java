@@ -63,15 +63,16 @@ final class SourceOrder {
   }
 
   /**
-   * Thrown if the source, or the flow of a handler, emits envelopes in a way that could make the
-   * projection lose or repeat an event.
+   * Thrown if a check finds that the source, or the flow of a handler, emits envelopes in a way
+   * that could make the projection lose an event, or repeat an event although its {@link Guarantee}
+   * forbids that.
    */
   static final class Violation extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * True if a commit may already have stored an offset beyond an envelope that the handler has
-     * not processed, so that a restart would not deliver the envelope again.
+     * True if a commit may already have stored an offset at or beyond that of an envelope that the
+     * handler has not processed, so that a restart would not deliver the envelope again.
      */
     final boolean losesEvent;
 
@@ -97,9 +98,9 @@ final class SourceOrder {
   private boolean hasQueryDelivered;
 
   /**
-   * True if the source contains a current (not live) query of durable states. Such a query gives
-   * the same offset to the states that change after it has started but before it has reached them,
-   * so equal offsets are not a violation.
+   * True once the source has opened a current (not live) query of durable states. Such a query
+   * gives the same offset to the states that change after it has started but before it has reached
+   * them, so equal offsets are not a violation.
    */
   private boolean hasCurrentStates;
 
@@ -189,9 +190,10 @@ final class SourceOrder {
   }
 
   /**
-   * Throws a {@link Violation} if the source merges several queries and one of them has not reached
-   * the given offset. Only numeric offsets are checked, because an offset of another type may hold
-   * a position for each query, which makes a merge safe.
+   * Throws a {@link Violation} if the source merges several tracked queries (see {@link #opens})
+   * and one of them has not reached the given offset. Only {@code Sequence} and {@code Long}
+   * offsets are checked, because an offset of another type may hold a position for each query,
+   * which makes a merge safe.
    */
   private void requireNoQueryBehind(Object offset) {
     var number = queryPositions.size() > 1 ? numberOf(offset) : OptionalLong.empty();
@@ -258,8 +260,8 @@ final class SourceOrder {
   }
 
   /**
-   * Forbids further commits and returns the violation for an envelope that arrives for the first
-   * time, but after an envelope with a later offset.
+   * Forbids commits of any new offset, and returns the violation for an envelope that arrives for
+   * the first time, but after an envelope with a later offset.
    */
   synchronized Violation overtaken(Object offset) {
     return outOfOrder(
@@ -273,8 +275,8 @@ final class SourceOrder {
   }
 
   /**
-   * Returns the violation for an envelope that is out of order. It also forbids commits of all
-   * offsets, because other envelopes may have been overtaken as well and not have arrived yet.
+   * Returns the violation for an envelope that is out of order. It also forbids commits of any new
+   * offset, because other envelopes may have been overtaken as well and not have arrived yet.
    */
   private Violation outOfOrder(Object offset, String problem) {
     barred = any -> true;

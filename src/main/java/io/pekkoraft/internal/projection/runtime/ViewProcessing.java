@@ -44,9 +44,9 @@ import org.apache.pekko.stream.javadsl.Flow;
 public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /**
    * The unit for weighing large envelopes in a batch of steps. A step weighs 1, plus 1 for each
-   * {@code BYTES_PER_STEP} bytes of its first envelope. A batch weighs at most {@link
-   * ViewWriter#MAX_STEPS} (1,024), so its envelopes occupy about 2 MiB at most, unless a single
-   * envelope is larger.
+   * {@code BYTES_PER_STEP} bytes of its first envelope's estimated size. A batch of several steps
+   * weighs at most {@link ViewWriter#MAX_STEPS} (1,024), so its envelopes normally occupy about 2
+   * MiB at most.
    */
   private static final int BYTES_PER_STEP = 2048;
 
@@ -291,9 +291,9 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
      * one is needed.
      *
      * <p>The application defines each index by a function that computes a row's index keys. {@link
-     * #start} detects a changed function by comparing its results with the stored keys. The
-     * backfill rewrites the keys of all indexes and would thus hide the change, so it must not
-     * begin before that comparison.
+     * #start} looks for a changed function by comparing its results with the stored keys of some
+     * rows. The backfill rewrites the keys of all indexes and could thus hide the change, so it
+     * must not begin before that comparison.
      */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {

@@ -22,11 +22,12 @@ import java.util.stream.Stream;
  *
  * @param acceptedTo the offset up to which the application or an operator has accepted that events
  *     are missing, or 0 if no gap has been accepted
- * @param isMissed true if the build has missed events whose loss nobody has accepted
+ * @param isMissed true if the build is marked as having missed, or possibly missed, events whose
+ *     loss nobody has accepted
  * @param consentTo the offset up to which the operator would accept missing events, or 0 if there
  *     is no consent. The consent is not written to an export file of the event store, so after an
  *     import the operator has to consent again
- * @param starts the {@link Start} of each tag or entity type that the build reads
+ * @param starts the stored {@link Start}s of the tags and entity types that the build reads
  * @param rejections the instances that could not start because of a gap, if the projection fills a
  *     view (a set of tables in the event store)
  */
@@ -39,9 +40,10 @@ public record ProjectionGap(
   public static final ProjectionGap NONE = new ProjectionGap(0, false);
 
   /**
-   * The point in the order of writes at which a build began to read one tag or entity type. The
-   * build ignores the entities that had been deleted as a whole by then. It receives none of their
-   * events, so it has no partial history of them, and the missing events do not count as a gap. See
+   * The point in the order of writes at which a build began to read one tag or entity type. When
+   * the build reads that tag or entity type, it ignores the entities that had been deleted as a
+   * whole by that point, and receives none of their deleted events. The build therefore normally
+   * has no partial history of these entities, and the missing events do not count as a gap. See
    * {@link SourceStarts}.
    *
    * @param source the tag or entity type, with all its slices

@@ -13,7 +13,7 @@ import java.util.List;
  * tag or slice range that it reads, which is the offset up to which it has processed these events.
  * Each position becomes a <em>hold</em>, which retains the later events of that tag or slice range.
  * For example, if an instance has processed a tag up to offset 70, a deleted event with that tag at
- * offset 80 is retained.
+ * offset 80 is retained for a limited time.
  */
 public final class ProjectionHolds {
   private ProjectionHolds() {}

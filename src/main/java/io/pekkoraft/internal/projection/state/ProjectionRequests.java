@@ -29,9 +29,9 @@ import org.apache.pekko.Done;
  * The requests with which projection instances, readers of views and operators access projections
  * in the event store. {@link ProjectionState} describes the stored data.
  *
- * <p>Clients retry requests, so a request may arrive twice or late. Writes therefore identify the
- * state on which they are based, such as a build number or the revision of an offset, and have no
- * effect if that state has changed.
+ * <p>Clients retry requests, so a request may arrive twice or late. Writes therefore normally
+ * identify the state on which they are based, such as a build number or the revision of an offset,
+ * and have no effect if that state has changed.
  *
  * <p>The comments in this class use these terms:
  *
@@ -50,8 +50,8 @@ import org.apache.pekko.Done;
  *       {@link Commit} writes that offset or row.
  *   <li>A <em>release</em> is one deployed version of the application.
  *   <li>An <em>event group</em> is one of the Raft groups of the event store.
- *   <li>A build has a <em>gap</em> if deleted events were physically removed before it had read
- *       them.
+ *   <li>A build normally has a <em>gap</em> if deleted events were physically removed before it had
+ *       read them.
  * </ul>
  */
 public final class ProjectionRequests {
@@ -83,8 +83,8 @@ public final class ProjectionRequests {
   /** A request that reads one projection. */
   public sealed interface Read<R> extends ProjectionRead<R> {
     /**
-     * Returns the number of the build to read. The default is the served build, which is also read
-     * if the requested build has been discarded.
+     * Returns the number of the build to read. The default is the served build, which is normally
+     * also read if the requested build has been discarded.
      */
     default long inBuild() {
       return SERVED;
@@ -96,8 +96,8 @@ public final class ProjectionRequests {
 
   /**
    * Registers an instance with its sources, and with the tables and indexes of its view. The
-   * request fails with a {@link SequenceConflict} if the instance would make the view miss or
-   * repeat events.
+   * request can fail with a {@link SequenceConflict}, for example if the store detects that the
+   * instance could make the view miss or repeat events.
    *
    * @param buildNumber the build in which the instance runs. The request does nothing if that build
    *     has been discarded
@@ -109,9 +109,9 @@ public final class ProjectionRequests {
    * @param tables the tables that the view declares. Only their names and key types are used
    * @param checkedTo the offset of the instance when its run started. It matters only if {@code
    *     sources} adds an entity type to an existing instance. The instance will not read the events
-   *     of that type up to its current offset. The caller has checked that leaving them out is
-   *     acceptable up to {@code checkedTo}, for example because there are none. The store rejects
-   *     the request if another run has since advanced the offset beyond {@code checkedTo}
+   *     of that type up to its current offset. The caller has normally checked that leaving them
+   *     out is acceptable up to {@code checkedTo}, for example because there are none. The store
+   *     rejects the request if another run has since advanced the offset beyond {@code checkedTo}
    */
   public record Register(
       String name,
@@ -212,9 +212,10 @@ public final class ProjectionRequests {
    *
    * @param offsets the new offsets. The revision of each must be one higher than the stored
    *     revision, or be {@link #ANY_REVISION}
-   * @param transaction the reads and changes of rows, or empty if only offsets change
-   * @param skips the envelopes up to the new offsets that the projection has skipped instead of
-   *     processing them
+   * @param transaction the reads and changes of rows, or empty if the commit does not concern rows
+   * @param skips the records to add to the projection's list of skipped envelopes. Each record
+   *     normally describes an envelope that the new offsets move past, although the projection has
+   *     not processed it
    */
   public record Commit(
       String name,
@@ -253,15 +254,16 @@ public final class ProjectionRequests {
     }
 
     /**
-     * Returns the instance offsets that this commit advances. The store then checks again only the
-     * {@link AwaitView} requests that are waiting for one of these offsets.
+     * Returns the instance offsets of type {@code Sequence} that this commit advances. The store
+     * then checks again only the {@link AwaitView} requests that are waiting for one of these
+     * offsets.
      *
      * <p>An empty {@code Optional} makes the store check all waiting requests of the projection
      * again. It is returned in two cases:
      *
      * <ul>
-     *   <li>An operator sets an offset, which is marked by the run number 0. The offset may move
-     *       backward, so that processed events count as unprocessed again.
+     *   <li>An operator or the application sets an offset, which is marked by the run number 0. The
+     *       offset may move backward, so that processed events count as unprocessed again.
      *   <li>The commit may be the first or second write of an offset, because the offset's revision
      *       is 1, 2 or {@link #ANY_REVISION}. Such a write can show that the projection reads from
      *       an external system such as Kafka, in which case waiting is pointless. See {@link
@@ -391,8 +393,8 @@ public final class ProjectionRequests {
    *
    * @param key the stored key of the row. See {@link RowKeys}
    * @param value the serialized row, or empty to delete the row
-   * @param indexKeys the row's index keys. Each consists of the id of an index and a value of the
-   *     row in that index
+   * @param indexKeys the row's index keys. Each normally consists of the id of an index and a value
+   *     of the row in that index
    */
   public record RowChange(String key, Optional<Payload> value, List<Bytes> indexKeys) {
     /**
@@ -424,8 +426,8 @@ public final class ProjectionRequests {
     BLOCKED,
     TOO_LARGE,
     /**
-     * Another run of the instance, or an operator, has changed one of the offsets since the caller
-     * read it.
+     * One of the offsets has changed since the caller read it, for example because another run or
+     * an operator has written it.
      */
     OFFSET_MOVED,
     /**
@@ -434,9 +436,10 @@ public final class ProjectionRequests {
      */
     NEWER_ROW,
     /**
-     * The projection was paused, rebuilt or dropped, the build is {@linkplain
-     * ChangeRebuild.Step#FREEZE frozen} for a rebuild, or the instance was {@linkplain
-     * RetireInstance retired} or its set of slices has changed.
+     * The state of the instance or of the build prevents the commit. The instance may have been
+     * paused or {@linkplain RetireInstance retired}, or its set of slices may have changed. The
+     * build may have been discarded (for example by a rebuild or a drop), or {@linkplain
+     * ChangeRebuild.Step#FREEZE frozen} for a rebuild.
      */
     INTERRUPTED
   }
@@ -444,8 +447,8 @@ public final class ProjectionRequests {
   /**
    * Performs one step of a backfill, which adds the existing rows of a view to new indexes. The
    * request replaces the index entries of the given rows until it reaches a size limit, and skips
-   * any row that has been written since it was read. The result is false if the state of the
-   * indexes has changed or the build has been discarded.
+   * any row that has been written since it was read. The result is false if the step was not
+   * applied, for example because {@code basedOn} is outdated or the build has been discarded.
    *
    * @param basedOn the value of {@link Indexes#changedAt} that the caller has read
    * @param next the key at which the backfill continues, or empty after the last row
@@ -695,8 +698,8 @@ public final class ProjectionRequests {
    * @param state the state of the projection, present if the leader has found no obstacle but
    *     cannot confirm that the view includes the goal, for example because other event groups may
    *     hold unprocessed events. The caller then decides
-   * @param hasSkipped true if the projection's list of skipped envelopes has an entry that
-   *     {@linkplain WaitGoal.Event#mayLack may concern the goal}
+   * @param hasSkipped true if the leader has checked the projection's list of skipped envelopes,
+   *     and has found an entry that {@linkplain WaitGoal.Event#mayLack may concern the goal}
    */
   public record WaitReply(
       WaitGoal goal,
@@ -717,8 +720,8 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Records that a build has a gap, and whether the gap is accepted. See {@link ProjectionGap}. The
-   * request does nothing if the build has been discarded.
+   * Records that a build is missing events, normally because of a gap, and whether that is
+   * accepted. See {@link ProjectionGap}. The request does nothing if the build has been discarded.
    *
    * @param buildNumber the affected build. This may also be the number that the next rebuild will
    *     use, so that a gap can be recorded before that rebuild starts
@@ -737,15 +740,15 @@ public final class ProjectionRequests {
 
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
-   * an offset that normally marks the current point in the store's order of writes. The build
-   * ignores every entity that was deleted, or erased (also removed from the nodes' files), before
-   * that point, so the missing events of such an entity do not count as a gap (see {@link
+   * an offset that normally marks the current point in the store's order of writes. If an entity
+   * was deleted as a whole, or erased (also removed from the nodes' files), before that point, the
+   * build ignores the entity's deleted events, so they do not count as a gap (see {@link
    * SourceStarts}). The request does nothing if that tag or entity type already has a start, if the
-   * build has already read from it, or if the build has been discarded.
+   * build has already stored progress for it, or if the build has been discarded.
    *
    * <p>Two tags can have different starts. If an entity has events under both tags and was deleted
-   * between the two starts, the build receives only some of its events, which is a gap. Before it
-   * sends this request, the caller therefore searches for such entities, among those deleted
+   * between the two starts, the build may receive only some of its events, which is a gap. Before
+   * it sends this request, the caller therefore searches for such entities, among those deleted
    * between {@code basedOn} and the new start.
    *
    * @param basedOn the lowest start among the build's other tags ({@link
@@ -765,10 +768,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Records that an instance of a view could not start because of a gap, so that reads of the view
-   * fail instead of returning partial results. The request may arrive late. It therefore does
-   * nothing if that instance, or another instance that reads the same events, has meanwhile started
-   * and registered its sources.
+   * Records that an instance of a view could not start because of a gap, so that readers get an
+   * error instead of partial results while the instance's build is served. The request may arrive
+   * late. It therefore does nothing if that instance, or another instance that reads the same
+   * source, has meanwhile started and registered its sources.
    */
   public record RecordRejection(
       String name, @JsonProperty("inGeneration") long inBuild, ProjectionGap.Rejection rejection)
@@ -830,12 +833,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads rows from the leader for a projection's handler. A handler normally reads from the
-   * replica on its own node, and uses this request if that replica cannot answer, for example
-   * because it is behind. The leader does not confirm its leadership with a quorum, so the rows may
-   * be outdated, like rows from a follower. That is safe, because the handler's commit validates
-   * its reads. The result is empty if the leader's data does not contain the last commit of the
-   * handler's run.
+   * Reads rows by their keys from the leader for a projection's handler. A handler normally reads
+   * from the replica on its own node, and uses this request if that replica cannot answer, for
+   * example because it is behind. The leader does not confirm its leadership with a quorum, so the
+   * rows may be outdated, like rows from a follower. That is safe, because the handler's commit
+   * validates its reads. The result is empty if the leader's data does not contain the last commit
+   * of the handler's run.
    *
    * @param lastCommit any one of the offsets that the run stored with its latest transaction
    */
@@ -928,8 +931,8 @@ public final class ProjectionRequests {
    * commit that needed several Raft commands was applied between them.
    *
    * @param clearedIn a number that changes whenever the view is cleared ({@link Header#clearedIn})
-   * @param largeChange a number that identifies the latest commit that needed several Raft commands
-   *     ({@link ViewState.LargeChange#number})
+   * @param largeChange a number that identifies the latest write to the view that needed several
+   *     Raft commands ({@link ViewState.LargeChange#number})
    * @param keyType the key type of the table to which the scanned range or the first requested key
    *     belongs, or empty if there is no such table
    */

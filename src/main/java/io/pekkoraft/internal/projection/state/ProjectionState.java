@@ -30,8 +30,9 @@ import java.util.stream.Stream;
  *     that were physically removed before the build had read them
  * @param formerSources the tags and entity types that the previous build read. They tell the store
  *     what this build has to read, even before its instances have started. They are recorded only
- *     if this build became the served build before any of its instances had started to read. For
- *     example, the rebuild of a projection without a view replaces the served build at once
+ *     if this build became the served build before any of its instances had started to read from
+ *     this store. For example, the rebuild of a projection without a view replaces the served build
+ *     at once
  * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
  *     if there is no such build
  */
@@ -161,8 +162,8 @@ public record ProjectionState(
    *
    * @param buildNumber the number of the build that the rebuild fills
    * @param thaws the number of times that this rebuild has returned from {@link Phase#SWITCHING} to
-   *     {@link Phase#FILLING}. A request to switch includes this number, so that the store can
-   *     ignore a delayed request from an abandoned attempt
+   *     {@link Phase#FILLING}, or 0 once the rebuild has ended. A request to switch includes this
+   *     number, so that the store can ignore a delayed request from an abandoned attempt
    */
   public record Rebuild(@JsonProperty("generation") long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
@@ -172,8 +173,8 @@ public record ProjectionState(
       /** Both the served build and the new build process envelopes. */
       FILLING,
       /**
-       * The served build is frozen, so that the new build can catch up before the readers switch to
-       * it.
+       * The served build is frozen, normally so that the new build can catch up before the readers
+       * switch to it.
        */
       SWITCHING,
       /**
@@ -201,8 +202,8 @@ public record ProjectionState(
    * The latest request to pause or resume a projection or an instance.
    *
    * @param at the position of the write that stored the request, in the order of all writes to the
-   *     event store, or 0 if there has been no request. A request imported from an export file has
-   *     the value 1 or 2 instead. Of two requests, the later has the higher value
+   *     event store, or 0 if there has been no request. An import from an export file sets the
+   *     value to 1 or 2 instead. Of two requests, the later has the higher value
    */
   public record Pause(boolean isPaused, long at) {
     public static final Pause NEVER = new Pause(false, 0);
@@ -222,9 +223,10 @@ public record ProjectionState(
    *     reads an external source, such as Kafka
    * @param ownership the slices that the instance <em>owns</em>, which means that it records how
    *     far they are processed. The instance has one {@link Share} for each such range of slices
-   * @param isGivenUp true if an operator has declared with {@code ctl retire} that the instance no
-   *     longer runs. The instance keeps its sources and its offset, so that it repeats no event if
-   *     it starts again
+   * @param isGivenUp true if the instance has been declared to no longer run, for example with
+   *     {@code ctl retire}. The instance keeps its sources and its offset, so that it repeats no
+   *     event if it starts again. The flag is cleared when the instance registers with the store
+   *     again, for example when it starts
    */
   public record Instance(
       String key, Pause pause, List<Feed> sources, SliceOwnership ownership, boolean isGivenUp) {
@@ -309,9 +311,9 @@ public record ProjectionState(
    * @param revision a number that increases by one with each write of this offset, and is 0 before
    *     the first write
    * @param run the number of the run that committed the offset. A run lasts from a start of the
-   *     instance until its next restart. The value is 0 if the offset was set manually. It is
-   *     {@link SliceHandover#RUN} if the store itself wrote the offset, for example when it moved
-   *     slices between instances
+   *     instance until its next restart. The value is 0 if the offset was set manually or imported.
+   *     It is {@link SliceHandover#RUN} if the store itself wrote the offset, for example when it
+   *     moved slices between instances
    * @param value the serialized offset, or empty if there is none, for example because it was
    *     cleared
    */

@@ -59,8 +59,8 @@ public final class RebuildRules {
    * Returns true if the served build can continue to process envelopes during its rebuild, which
    * requires that it is known to read only from this store. With an external source such as Kafka,
    * the two builds would be two consumers in one consumer group, and each would receive only some
-   * of the records. If the result is false, the served build processes no envelopes until the
-   * rebuild ends, and readers see its rows as they were.
+   * of the records. If the result is false when the rebuild starts, the served build normally
+   * processes no envelopes until the rebuild ends, and readers see its rows as they were.
    */
   public static boolean canRunBesideRebuild(ProjectionState served) {
     return !SourcePositions.of(served).isEmpty() && !hasForeignSource(served);
@@ -70,12 +70,12 @@ public final class RebuildRules {
    * Returns true if the sources of the two builds cannot be compared. There are two such cases:
    *
    * <ul>
-   *   <li>The served build reads an external source, such as a Kafka topic.
+   *   <li>The served build has stored an offset of an external source, such as a Kafka topic.
    *   <li>The rebuild reads only slice ranges, but the served build has another kind of source,
    *       such as a tag.
    * </ul>
    *
-   * <p>A source that reads a slice range covers one entity type. A Kafka topic or a tag may contain
+   * A source that reads a slice range covers one entity type. A Kafka topic or a tag may contain
    * events of any entity types, so it is unknown which sources the rebuild needs to replace it.
    */
   private static boolean hasOtherKindOfSource(ProjectionState served) {
@@ -97,8 +97,8 @@ public final class RebuildRules {
   }
 
   /**
-   * Returns true if the build has an offset that did not come from a query of this store, such as
-   * the offset of a Kafka partition.
+   * Returns true if the build appears to read an external source such as Kafka: it has stored the
+   * offset of a partition, or of an instance that has registered no query of this store.
    */
   public static boolean hasForeignSource(ProjectionState state) {
     return state.offsets().stream()

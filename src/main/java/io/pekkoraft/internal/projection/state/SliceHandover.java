@@ -76,8 +76,8 @@ public final class SliceHandover {
    *
    * @param state the stored state of the projection, with all instances
    * @param now the current time, in milliseconds since 1970
-   * @throws SequenceConflict if slices would have to move, but it is unknown how far they have been
-   *     processed
+   * @throws SequenceConflict if slices would have to move but cannot, for example because it is
+   *     unknown how far they have been processed
    */
   public static ProjectionState claim(
       ProjectionState state, String key, List<Feed> sources, long now) {
@@ -121,10 +121,10 @@ public final class SliceHandover {
   }
 
   /**
-   * Returns the state with the shares of an instance adjusted to an offset that an operator has
-   * set. If the offset moves backward, all slices that the instance reads go back to that offset.
-   * If it moves forward, the shares stay unchanged. The instance then still skips the processed
-   * events of a share that is ahead of the new offset.
+   * Returns the state with the shares of an instance adjusted to an offset that an operator or the
+   * application has set. If the offset moves backward, all slices that the instance reads go back
+   * to that offset. If it moves forward to a {@code Sequence} offset, the shares stay unchanged.
+   * The instance then still skips the processed events of a share that is ahead of the new offset.
    *
    * @throws SequenceConflict if the instance is waiting for slices, because their handover would
    *     overwrite the offset
@@ -221,7 +221,8 @@ public final class SliceHandover {
 
   /**
    * Inherits the pause of the slices' former owner, because an operator who has paused an instance
-   * expects that its events are not processed.
+   * expects that its events are not processed. A later request to pause or resume this instance
+   * takes precedence.
    */
   private void inheritPauseOf(Instance other) {
     if (other.pause().isPaused() && other.pause().at() > pause.at()) {

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * result is a list of <em>positions</em>. Each position has a feed (such as a tag, or a slice range
  * of an entity type), the instance that reads the feed, and the offset up to which the feed is
  * processed. For example, if the only instance reads slices 0-511 of an entity type and is at
- * offset 70, there is one position for those slices at 70, and one without an instance for slices
- * 512-1023 at 0.
+ * offset 70, there is normally one position for those slices at 70, and one without an instance for
+ * slices 512-1023 at 0.
  *
  * <p>The lag and the status of a projection are derived from these positions. The positions also
  * decide which deleted events the event store retains: a deletion hides an event from its entity at
@@ -45,8 +45,8 @@ public final class SourcePositions {
   private SourcePositions() {}
 
   /**
-   * Returns the positions of one build. The result also has positions without an instance, in two
-   * cases:
+   * Returns the positions of one build. The result can also have positions without an instance, in
+   * two cases:
    *
    * <ul>
    *   <li>The build reads some slices of an entity type, but no instance reads the other slices.
@@ -93,8 +93,8 @@ public final class SourcePositions {
   /**
    * Returns the last positions of the retired ("given up") instances. An operator retires an
    * instance with {@code ctl retire} to declare that it no longer runs. The store normally does not
-   * retain deleted events for a retired instance, and the projection has not processed the events
-   * after these positions.
+   * retain deleted events for a retired instance, and the instance has not processed the events
+   * after its positions.
    */
   public static List<Position> ofGivenUp(ProjectionState state) {
     return state.instances().stream()
@@ -114,7 +114,10 @@ public final class SourcePositions {
             || Namespace.local(feed.name()).equals(PersistenceIds.typeOf(Namespace.local(id))));
   }
 
-  /** Returns the tags and entity types that one build reads, each as a feed over all slices. */
+  /**
+   * Returns the tags and entity types that one build reads or is expected to read, each as a feed
+   * over all slices.
+   */
   public static List<Feed> sourcesOf(ProjectionState state) {
     return sourcesOf(of(state));
   }

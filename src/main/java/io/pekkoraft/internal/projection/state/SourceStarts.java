@@ -24,10 +24,10 @@ import java.util.stream.Stream;
  * that has ever erased a customer would be incomplete.
  *
  * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. In a build
- * {@linkplain #isFromScratch from scratch}, the start is the offset of the store's latest write,
- * taken after an instance has added the source to the projection's stored state, and before any
- * instance reads from the source. In other builds, it is {@link #BEGINNING}. The build receives no
- * event of an entity that was removed up to the start, even if the event is still stored.
+ * {@linkplain #isFromScratch from scratch}, the start is normally the offset of the store's latest
+ * write, taken after an instance has added the source to the projection's stored state, and before
+ * any instance reads from the source. In other builds, it is {@link #BEGINNING}. The build receives
+ * no event of an entity that was removed up to the start, even if the event is still stored.
  *
  * <p>If an entity is removed after the start, the store delays the sweep of its events until the
  * build has processed them. That delay is limited, and a sweep of unprocessed events causes a gap.
@@ -55,14 +55,14 @@ public final class SourceStarts {
   private SourceStarts() {}
 
   /**
-   * Returns true if a build starts from scratch, which means that no results of an earlier build or
-   * of another projection remain in effect. Only such a build may ignore removed entities. In any
-   * other build, some events of a removed entity may already have been processed, so the remaining
-   * events are needed too.
+   * Returns true if a build starts from scratch. Such a build assumes that no results of an earlier
+   * build or of another projection remain in effect, and only such a build may ignore removed
+   * entities. In any other build, some events of a removed entity may already have been processed,
+   * so the remaining events are needed too.
    *
    * <p>A rebuild starts from scratch only if the projection has a view, because other side effects
-   * cannot be undone. Any other build starts from scratch unless the application has given it an
-   * initial offset, with which it continues the work of another projection.
+   * cannot be undone. Any other build starts from scratch unless the application has configured an
+   * initial offset, with which the build would continue the work of another projection.
    */
   public static boolean isFromScratch(Origin origin, boolean hasView, boolean hasInitialOffset) {
     return origin == Origin.REBUILT ? hasView : !hasInitialOffset;
@@ -72,9 +72,9 @@ public final class SourceStarts {
    * Returns the start of the tag or entity type to which a feed belongs. A feed consists of the
    * entries that one query reads, such as the events of a slice range.
    *
-   * <p>If no start is stored and the build has not read from the source yet, the result is {@link
-   * #PENDING}. If the build has read from the source without a stored start, as version 0.3.0 did,
-   * the result is {@link #BEGINNING}.
+   * <p>If no start is stored, the result is {@link #PENDING} while the build's offsets show no
+   * progress in the source, and {@link #BEGINNING} otherwise. A build can have made progress
+   * without a stored start if, for example, it ran with version 0.3.0, which did not store starts.
    */
   public static long of(ProjectionState state, Feed feed) {
     return state.gap().startOf(feed).orElseGet(() -> isUnread(state, feed) ? PENDING : BEGINNING);

@@ -22,7 +22,7 @@ public final class UnprocessedEvents {
   /**
    * Returns the reason why the build may be missing events whose entities are unknown, or empty if
    * its stored state shows no such reason. Deleted events whose loss the application or an operator
-   * has accepted do not count.
+   * has accepted normally do not count.
    *
    * @return the predicate of a sentence whose subject is the projection, such as "has missed
    *     deleted events"

@@ -86,8 +86,8 @@ public record ViewState(
    */
   public record Release(int version, String shape) {
     /**
-     * The value that stands for no release. It is used when an operator changes rows, and for a
-     * projection without a view.
+     * The value that stands for no release. It is used, for example, when an operator changes rows,
+     * and for a projection without a view.
      */
     public static final Release NONE = new Release(0, "");
   }
@@ -165,7 +165,8 @@ public record ViewState(
    * do not affect correctness.
    *
    * @param waitingSince the time at which the run started to work on the transaction
-   * @param madeAt the time at which the store recorded the reservation
+   * @param madeAt the time at which the store recorded the reservation, or 0 in a request for a
+   *     reservation
    * @param duration the time after which the reservation expires, so that other runs can continue
    *     if the reserving run has died
    */
@@ -190,8 +191,8 @@ public record ViewState(
   }
 
   /**
-   * Returns true if the index contains all rows of its table. Every index of an empty table is
-   * complete.
+   * Returns true if the index is known to contain all rows of its table. Every index of an empty
+   * table is complete.
    */
   public boolean isComplete(String index) {
     return indexes.complete().contains(index) && !indexes.hasFailed(index)

@@ -70,19 +70,21 @@ public sealed interface WaitGoal {
   }
 
   /**
-   * Returns a description of a source that the goal needs but that no instance has started to read,
-   * or empty if there is no such source.
+   * Returns a description of a source that the goal needs but for which the view has no position,
+   * normally because no instance has started to read it. The result is empty if there is no such
+   * source.
    */
   Optional<String> unreadSource(List<Position> all);
 
   /**
-   * Returns true if the view reads from somewhere other than this store, such as Kafka, so that no
-   * goal can be reached. Such a view has no positions, although it has made progress.
+   * Returns true if the view appears to read from somewhere other than this store, such as Kafka,
+   * so that no goal can be reached. Such a view has no positions, although it has made progress.
    *
-   * <p>Each instance saves its progress as an offset in whatever source it reads. The view has made
-   * progress if it has saved the offset of a Kafka partition, or if an instance's offset has been
-   * saved more than once. The first save proves nothing: an instance saves the application's
-   * initial offset before it starts to read, and so before the store learns its feeds.
+   * <p>Each instance saves its progress as an offset in whatever source it reads. The view counts
+   * as having made progress if it has saved the offset of a Kafka partition, or if an instance's
+   * offset has been saved more than once. The first save proves nothing: an instance may save the
+   * application's initial offset before it starts to read, and so before the store learns its
+   * feeds.
    */
   static boolean hasForeignSource(ProjectionState state) {
     return SourcePositions.of(state).isEmpty()
@@ -192,7 +194,7 @@ public sealed interface WaitGoal {
     /**
      * Returns the positions of the retired instances that stopped before the event. An operator
      * retires an instance with {@code ctl retire} to declare that it no longer runs, so these
-     * positions will not advance while the instances stay retired.
+     * positions normally do not advance while the instances stay retired.
      *
      * <p>A position is omitted if the view is still expected to process its feed in the entity's
      * slice. For example, another instance may read that feed. If the view still reads other slices

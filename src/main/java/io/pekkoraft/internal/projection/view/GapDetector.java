@@ -40,8 +40,8 @@ import org.apache.pekko.Done;
  * but only for a limited time. A build has a <em>gap</em> if events were swept before it had read
  * them. The application or an operator can <em>accept</em> a gap, that is, agree to do without
  * those events. Otherwise, the build has <em>missed</em> the events, and operators get a warning. A
- * running projection continues with the remaining events in both cases. But a projection may not
- * begin to read a feed with a gap that nobody accepts (see {@link #admit}).
+ * running projection continues with the remaining events in both cases. But a projection normally
+ * may not begin to read a feed with a gap that nobody accepts (see {@link #admit}).
  *
  * <p>A projection runs as one or more instances, one for each {@code ProjectionId}. An instance
  * reads <em>feeds</em>, such as a tag or a slice range of an entity type. The feeds that the store
@@ -73,9 +73,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Checks that an instance may begin to read a feed, before the store records the feed as a
-   * source. The check passes if the instance would miss no events, or if the application or an
-   * operator accepts the missing events. It also passes if the projection has already begun to read
-   * the feed. A gap then does not stop the projection, and is only {@linkplain #record recorded}.
+   * source. The check passes if it finds no events that the instance would miss, or if the
+   * application or an operator accepts the missing events. It also passes if the projection has
+   * already begun to read the feed. A gap then does not stop the projection, and is only
+   * {@linkplain #record recorded}.
    *
    * <p>An instance can miss events in two ways:
    *
@@ -131,9 +132,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   /**
    * Returns a stage that fails with the reason why the instance must not begin to read the feed. If
    * the projection has a view (a read model in the event store) and the instance has no source yet,
-   * the rejection is stored first. Reads of the view then fail instead of returning partial
-   * results. If the instance already has a source, nothing is stored: its rows merely stop being
-   * updated, and may still be read.
+   * the rejection is stored first. Readers of the view then get an error instead of partial results
+   * when they read this build's rows. If the instance already has a source, nothing is stored: its
+   * rows merely stop being updated, and may still be read.
    */
   private CompletionStage<Done> reject(
       ProjectionState state, String key, Feed feed, String objection) {
@@ -151,8 +152,8 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * is the <em>start offset</em> of the source (see {@link SourceStarts}), although reading does
    * not begin there. The store must already have recorded the tag or entity type as a source.
    *
-   * <p>If no instance has stored the start offset yet, this method stores it. A build from scratch
-   * uses the store's current last offset, and any other build uses 0.
+   * <p>If no instance has stored the start offset yet, this method normally stores it. A build from
+   * scratch normally uses the store's current last offset, and any other build uses 0.
    *
    * @param end supplies the current last offset of the store. Every write up to that offset must be
    *     committed
@@ -241,7 +242,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
    * Returns the reason why an instance that starts to read the feed now would miss events after
-   * {@code acceptedTo}, or empty if it would miss none.
+   * {@code acceptedTo}, or empty if this method finds no such reason.
    */
   private CompletionStage<Optional<String>> objection(
       ProjectionState begunIn,
@@ -328,9 +329,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if, for any of the positions, the feed has an event after the position, or had
-   * such an event that has since been swept. Swept events whose loss is accepted, or that belong to
-   * a removed entity which the build ignores, do not count.
+   * Returns true if, for any of the positions, the feed may have an event or a durable state after
+   * the position, or had an event there that has since been swept. Swept events whose loss is
+   * accepted, or that belong to a removed entity which the build ignores, do not count.
    */
   public CompletionStage<Boolean> hasEventsAfter(
       ProjectionState state, List<Position> positions, boolean mayBeStale) {
@@ -354,9 +355,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Records an operator's <em>consent</em>: instances may begin without the events that have been
-   * swept so far. Unlike {@link #accept}, this method does not mark the build as having a gap. The
-   * consent becomes an accepted gap only if an instance would otherwise miss events.
+   * Records the <em>consent</em> of an operator or the application: instances may begin without the
+   * events that have been swept so far. Unlike {@link #accept}, this method does not mark the build
+   * as having a gap. The consent becomes an accepted gap only if an instance would otherwise miss
+   * events.
    */
   public CompletionStage<Done> consent() {
     return stored.write(new ChangeConsent(stored.name(), buildNumber, ChangeConsent.Step.GIVE));
@@ -403,10 +405,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if the build has missed events, or will miss events when it continues. Feeds that
-   * no instance has started to read are ignored, because {@link #admit} checks such a feed when an
-   * instance starts to read it. This method serves the status that operators see, and uses reads
-   * that may be stale so that the status does not wait for a quorum.
+   * Returns true if this method finds that the build has missed events, or will miss events when it
+   * continues. Feeds that no instance has started to read are ignored, because {@link #admit}
+   * checks such a feed when an instance starts to read it. This method serves the status that
+   * operators see, and uses reads that may be stale so that the status does not wait for a quorum.
    */
   public CompletionStage<Boolean> hasMissed(ProjectionState state) {
     return isBehindSweep(
@@ -416,11 +418,12 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns true if the build is missing a swept event whose loss it has not accepted. Unlike
-   * {@link #hasMissed}, this method also checks the feeds that no instance has begun to read, and
-   * its reads are never stale. A caller that concludes from an empty backlog (no unprocessed
-   * events) that the build is up to date needs this check too, because swept events do not appear
-   * in a backlog.
+   * Returns true if the build is marked as having missed events, or if an event that it needs after
+   * one of its positions has been swept. A swept event whose loss is accepted does not count as
+   * needed. Unlike {@link #hasMissed}, this method also checks the feeds that no instance has begun
+   * to read, and its reads are never stale. A caller that concludes from an empty backlog (no
+   * unprocessed events) that the build is up to date needs this check too, because swept events do
+   * not appear in a backlog.
    */
   public CompletionStage<Boolean> lacksSweptEvents(ProjectionState state) {
     return isBehindSweep(state, it -> OptionalLong.of(it.processedTo()), /* mayBeStale= */ false);

@@ -28,7 +28,7 @@ import scala.util.control.NonFatal;
  * <p>A call <em>misses</em> a row or a range of rows if it reads data that has not been loaded from
  * the store yet. Such a call is normally discarded, and repeated after the data has been loaded
  * (see {@link RowBuffer}). The changes of a call are added to the {@link RowBuffer} only if the
- * call succeeds and has missed nothing.
+ * call succeeds and has obtained all the data that it needs.
  */
 public final class HandlerCall {
   /**
@@ -244,9 +244,9 @@ public final class HandlerCall {
   }
 
   /**
-   * Returns true if the put of the given key must be performed. Returns false if the call will be
-   * discarded anyway, in which case the caller omits the put and this method only remembers the
-   * key.
+   * Returns true if the put of the given key must be performed. Returns false if it is already
+   * known that the call will be discarded, in which case the caller omits the put and this method
+   * only remembers the key.
    */
   boolean mayPut(String key) {
     var isDiscarded = mode == Mode.TRIAL || hasMissed();

@@ -37,10 +37,10 @@ public record InstanceRun(
   /**
    * Commits offsets, records of skipped (deliberately unprocessed) envelopes and an optional
    * transaction (the reads and changes of rows in the projection's read model) atomically. The
-   * returned stage fails if the run cannot continue: if the run was {@link Interrupted}, if the
-   * commit is rejected because the stored offset has changed, or if a commit without a transaction
-   * is too large. The caller must handle the other outcomes, such as a conflict between the
-   * transaction and another commit.
+   * returned stage fails if the store rejects the commit because the run is {@link Interrupted} or
+   * because the stored offset has changed, or if a commit without a transaction is too large. The
+   * run cannot continue in these cases. The caller must handle the other outcomes, such as a
+   * conflict between the transaction and another commit.
    */
   public CompletionStage<Outcome> commit(
       List<StoredOffset> offsets, List<SkipRecord> skips, Optional<Transaction> transaction) {

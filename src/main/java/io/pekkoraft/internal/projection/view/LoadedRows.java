@@ -36,9 +36,9 @@ import java.util.stream.IntStream;
  */
 final class LoadedRows {
   /**
-   * The limit on the bytes that a transaction loads. It is twice the size that a handler may change
-   * for one envelope, so that a handler can read all the rows that it changes, and other rows as
-   * well.
+   * The approximate limit on the bytes that a transaction loads. It is twice the size that a
+   * handler may change for one envelope, so that a handler can read all the rows that it changes,
+   * and other rows as well.
    */
   static final long MAX_BYTES = 2L * SizeLimit.VIEW_CHANGE.bytes();
 

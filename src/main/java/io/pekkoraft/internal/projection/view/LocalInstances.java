@@ -15,9 +15,9 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * An actor system extension that lists the projection instances that have been started on this node
- * and not stopped. An instance is not listed while it must not run, for example because its
- * projection has been dropped. A paused instance stays listed. The status of a projection is
- * assembled from the reports of its instances.
+ * and not stopped. An instance is removed from the list when it finds that it must not run, for
+ * example because its projection has been dropped. Pausing an instance does not remove it. The
+ * reports of the instances are used for the status of their projection.
  *
  * <p>The failures of an instance are kept here and not in the event store, because their text may
  * contain personal data, and because the store itself may be the cause. This class is thread-safe.
@@ -43,11 +43,12 @@ public final class LocalInstances implements Extension {
    *     is negative if the build is not known yet
    * @param hasEnded true if the instance's source has completed, the instance has reached its
    *     maximum number of restarts, or it cannot start because it is misconfigured
-   * @param failuresInARow how often the instance's stream or its handler has failed since the count
-   *     was last reset, for example by a commit or a long idle period
-   * @param committed the number of envelopes that the instance has committed
-   * @param pendingSince the creation time of the oldest envelope that the instance has received but
-   *     not yet both handled and committed
+   * @param failuresInARow the current count of failures, such as those of the instance's stream or
+   *     its handler. The count is reset, for example, by a commit or a long idle period
+   * @param committed the number of envelopes that the instance has committed since it was started
+   *     on this node
+   * @param pendingSince normally the creation time of the oldest envelope that the instance has
+   *     received but not yet both handled and committed
    */
   public record Report(
       String name,
@@ -99,7 +100,7 @@ public final class LocalInstances implements Extension {
 
   /**
    * Records that {@code ShardedProjection} is being initialized with the given projection name.
-   * Returns false if the name has been recorded before.
+   * Returns false if the name is already recorded.
    */
   public boolean addSharded(String name) {
     return shardedNames.add(name);

@@ -28,14 +28,14 @@ import scala.collection.immutable.Map$;
  * ProjectionManagement}. In this class, "this store" is the library's event store, as opposed to
  * other sources that a projection may read.
  *
- * <p>A record of the move is stored atomically with the new offset. The record is added to the
- * projection's list of skipped envelopes, which shows operators what the projection has passed
+ * <p>A record of the move is stored atomically with the new offset. The record is normally added to
+ * the projection's list of skipped envelopes, which shows operators what the projection has passed
  * without processing it. If the projection has a view (a read model in the event store), the
  * projection's status then reports the view as <em>incomplete</em>, because the view may have
  * missed or repeated events.
  *
- * @param state the state of the projection on which the move is based. The move fails if the offset
- *     has changed since this state was read
+ * @param state the state of the projection on which the move is based. The move normally fails if
+ *     the offset has changed since this state was read
  * @param key the key of the instance
  */
 public record OffsetMove(
@@ -59,10 +59,10 @@ public record OffsetMove(
   }
 
   /**
-   * Checks that an operator may set the offset. The instance's source must be this store. The
-   * instance must be paused, so that it does not commit during the move. If the projection has a
-   * view, the operator must also force the move. A move through {@code ProjectionManagement} does
-   * not use this check, because Pekko stops the instance itself.
+   * Checks that an operator may set the offset. The instance's source must be this store, and the
+   * instance must be paused. If the projection has a view, the operator must also force the move. A
+   * move through {@code ProjectionManagement} does not use this check, because Pekko stops the
+   * instance itself.
    *
    * @param force true if the operator accepts that the view becomes incomplete
    * @throws IllegalStateException if the move is not allowed
@@ -142,9 +142,9 @@ public record OffsetMove(
 
   /**
    * Rejects a forward move that would skip no event. An operator may try to skip an event by adding
-   * one to the offset, but that has no effect in this store, whose offsets are not consecutive. A
-   * move is therefore rejected if it stops before the next event. If there is no next event, only
-   * the typical mistake, a move by exactly one, is rejected.
+   * one to the offset, but that normally has no effect in this store, whose offsets are not
+   * consecutive. A move is therefore normally rejected if it stops before the next event. If there
+   * is no next event, only the typical mistake, a move by exactly one, is rejected.
    */
   private void requirePassesAnEvent(long from, long offset, Optional<Entry> next) {
     if (next.map(it -> it.offset() > Offsets.ofWhole(offset)).orElse(offset == from + 1)) {

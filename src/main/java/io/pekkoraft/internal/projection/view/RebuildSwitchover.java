@@ -37,10 +37,10 @@ import org.slf4j.LoggerFactory;
  * the rebuild catches up once more.
  *
  * <p>If the rebuild does not catch up, for example because one of its instances has just failed,
- * the served build is <em>thawed</em> so that it processes events again, and a later attempt starts
- * over. Each step is stored, so an attempt may be interrupted at any point, and any number of
- * attempts may run concurrently. During a freeze, every instance of the rebuild makes attempts, so
- * the freeze is resolved even if the node that started it has crashed.
+ * the served build is normally <em>thawed</em> so that it processes events again, and a later
+ * attempt starts over. Each step is stored, so an attempt may be interrupted at any point, and any
+ * number of attempts may run concurrently. During a freeze, every instance of the rebuild makes
+ * attempts, so the freeze can end even if the node that started it has crashed.
  *
  * @param buildNumber the number of the build that the rebuild fills
  * @param pause returns a stage that completes when the rebuild's backlog (its unprocessed events)
@@ -62,7 +62,7 @@ public record RebuildSwitchover(
 
   /**
    * The maximum number of pauses for which an attempt waits for the rebuild to catch up during a
-   * freeze. After that, the served build is thawed.
+   * freeze. After that, the served build is normally thawed.
    */
   private static final int PAUSES_WHILE_FROZEN = 50;
 
@@ -117,8 +117,8 @@ public record RebuildSwitchover(
    * served build.
    *
    * <p>A served build that may read an external source, such as Kafka, is not thawed. Such a build
-   * is frozen for the whole rebuild, from its start. If both builds ran, they would be consumers in
-   * one consumer group, and each would receive only some of the records (see {@link
+   * is normally frozen for the whole rebuild, from its start. If both builds ran, they would be
+   * consumers in one consumer group, and each would receive only some of the records (see {@link
    * RebuildRules#canRunBesideRebuild}).
    *
    * @param frozen a state that was read during the freeze. While the freeze lasts, the served build
@@ -217,7 +217,8 @@ public record RebuildSwitchover(
 
   /**
    * Polls the rebuild's backlog, and returns true if it becomes empty within the given number of
-   * pauses.
+   * pauses. After each pause, this method returns false at once if it finds that something else
+   * prevents the switch, for example that the rebuild has been canceled (see {@link #isReady}).
    *
    * @param positions how far the rebuild has processed each part of its source
    * @param upTo the offset up to which events count as backlog, or {@link SourceBacklog#NOW} for

@@ -35,7 +35,7 @@ import java.util.Set;
 final class RowBuffer {
   /**
    * Once a transaction has loaded more than this number of bytes, it loads no rows for further
-   * steps, and leaves those steps to the next transaction.
+   * steps. A step that needs more rows is left to the next transaction.
    */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 
@@ -67,7 +67,7 @@ final class RowBuffer {
   private long readBytes;
   private int done;
 
-  /** The number of calls that have been discarded for the current step. */
+  /** The number of calls that have been discarded for the current step, not counting trials. */
   private int discardedCalls;
 
   private boolean isFull;

@@ -29,8 +29,8 @@ final class RowChanges {
   private final Map<String, RowChange> byKey = new LinkedHashMap<>();
 
   // The written (not deleted) rows. The map rows is sorted by row key, and the map indexEntries by
-  // index key and then by row key. Both maps are null until the first query, because most handlers
-  // make no queries.
+  // index key and then by row key. Both maps are null until a query first needs them, because most
+  // handlers make no queries.
   private @Nullable NavigableMap<Bytes, RowChange> rows;
   private @Nullable NavigableMap<Bytes, RowChange> indexEntries;
 

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  * Serializes and deserializes the rows of one table of a view (a read model in the event store),
  * and computes their stored keys and index keys (see {@link RowKeys}). It also enforces the size
  * limits on keys, rows and indexed values. The exception for a row that cannot be stored or read
- * names that row.
+ * normally names that row.
  */
 final class RowCodec<R> {
   /** The maximum size in bytes of a row's key, and of an indexed value. */
@@ -173,9 +173,10 @@ final class RowCodec<R> {
   }
 
   /**
-   * Rejects a row that is different after serialization and deserialization. For example, Scala's
-   * {@code Map[Long, Int]} can be deserialized with {@code String} keys. A handler that later looks
-   * up a {@code Long} key in that map would not find the value that it has stored.
+   * Rejects a row if a comparison finds that it is different after serialization and
+   * deserialization. For example, Scala's {@code Map[Long, Int]} can be deserialized with {@code
+   * String} keys. A handler that later looks up a {@code Long} key in that map would not find the
+   * value that it has stored.
    */
   private void requireUnchanged(String key, R row, Object readBack) {
     var difference = serializer.differenceOfRow(row, readBack);
@@ -192,8 +193,8 @@ final class RowCodec<R> {
    * are computed from the deserialized row. {@link #encode} does the same, so that both methods
    * produce the same keys even if the serializer rounds a value. If the keys for an index cannot be
    * computed, the result instead contains a special {@linkplain RowKeys#failureKeyOf failure key},
-   * which marks that index as failed. However, this method throws if the serializer times out or
-   * throws an {@code Error}, or if an {@code OutOfMemoryError} occurs.
+   * which marks that index as failed. However, this method throws if, for example, the serializer
+   * times out or an index function causes an {@code OutOfMemoryError}.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {
@@ -219,9 +220,9 @@ final class RowCodec<R> {
    * size.
    *
    * @param mayFail decides, by the id of an index, what happens if the keys of the index cannot be
-   *     computed or are too large. If it returns true, the row receives the index's {@linkplain
-   *     RowKeys#failureKeyOf failure key}, which marks the index as failed. Otherwise, the
-   *     exception is thrown
+   *     computed or are too large. If it returns true, the row normally receives the index's
+   *     {@linkplain RowKeys#failureKeyOf failure key}, which marks the index as failed. Otherwise,
+   *     the exception is thrown
    */
   private List<Bytes> keysOfAllIndexes(
       String key,

@@ -18,9 +18,9 @@ import java.util.OptionalLong;
  *
  * @param range the rows that remain to be read
  * @param clearedIn a marker that was returned with the previous page, or empty before the first
- *     page. The store changes the marker when the view is dropped (deleted) and starts again empty.
- *     {@link StoredProjection#scan} compares the markers to detect that the view was dropped
- *     between two pages
+ *     page. The store changes the marker when the view starts again empty, for example because it
+ *     was dropped (deleted). {@link StoredProjection#scan} compares the markers to detect that this
+ *     happened between two pages
  */
 public record RowCursor(RowRange range, OptionalLong clearedIn) {
 

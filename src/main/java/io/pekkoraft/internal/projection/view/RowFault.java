@@ -23,9 +23,9 @@ public interface RowFault {
   }
 
   /**
-   * Thrown if this node cannot deserialize a stored row. The recovery strategy never skips an
-   * envelope because of this exception, since every event that affects the row would fail in the
-   * same way and be lost.
+   * Thrown if this node cannot deserialize a row. The recovery strategy never skips an envelope
+   * because of this exception, since every event whose handler reads the row would fail in the same
+   * way and be lost.
    */
   final class Unreadable extends IllegalStateException {
     private static final long serialVersionUID = 1L;

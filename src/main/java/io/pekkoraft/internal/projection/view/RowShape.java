@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * the view's version number. During a rolling deployment, for example, an older release could
  * otherwise rewrite a row and silently drop a field that it does not have.
  *
- * <p>The hash covers the names and types of the fields. It recursively covers the application's
- * classes that appear in those types, and the subclasses that a sealed type permits or {@link
- * JsonSubTypes} lists. It does not cover the order of the fields or the names of the application's
- * classes, because changing those loses no data.
+ * <p>The hash covers the names and types of the fields. It normally also covers, recursively, the
+ * application's classes that appear in those types, and the subclasses that a sealed type permits
+ * or {@link JsonSubTypes} lists. It does not cover the order of the fields or the names of the
+ * application's classes, because changing those loses no data.
  *
  * <p>The event store persists the hash, so the algorithm must not change. If it did, every existing
  * view would need a new version number.

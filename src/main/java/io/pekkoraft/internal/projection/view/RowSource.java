@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>A linearizable read costs a request to the leader and a heartbeat round to a quorum. That cost
  * is usually unnecessary, because the leader validates a transaction's reads when the transaction
- * commits. This class therefore tries three sources in order:
+ * commits. This class therefore normally tries three sources in order:
  *
  * <ol>
  *   <li>This node's own replica, if the {@link LocalReadRule} allows it. The rule requires, among

@@ -80,9 +80,9 @@ public record StoredProjection(String name, EventClient client, Duration timeout
    * Reads rows by key from the build that the view currently serves to readers. The size of a reply
    * is limited, so the result may cover only the first keys.
    *
-   * <p>The stage fails with an {@link IllegalStateException} if the view is incomplete because one
-   * of its projection instances was rejected, that is, not allowed to start because it would have
-   * missed events.
+   * <p>The stage fails with an {@link IllegalStateException} if the store lists one of the view's
+   * projection instances as rejected, that is, not allowed to start because it would have missed
+   * events.
    */
   public CompletionStage<RowPage> rows(List<String> keys) {
     return forReader(read(new ReadRows(name, keys)));
@@ -99,9 +99,9 @@ public record StoredProjection(String name, EventClient client, Duration timeout
 
   /**
    * Reads the next page of a query from the build that the view currently serves to readers. The
-   * stage fails with an {@link IllegalStateException} if rows could be missing from the result, for
-   * example because the queried index does not contain all rows yet or the view was dropped after
-   * the previous page.
+   * stage fails with an {@link IllegalStateException} if, for example, the queried index does not
+   * contain all rows yet or the view was dropped after the previous page. In both cases, rows could
+   * be missing from the result.
    */
   public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
     var scans = List.of(new Scan(cursor.range(), detail, limit));
@@ -121,8 +121,9 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * Pauses or resumes the projection or one of its instances. If a concurrent change prevents the
-   * write from taking effect, the write is retried.
+   * Pauses or resumes the projection or one of its instances. A concurrent change can prevent the
+   * write from taking effect. If the pause state then differs from the requested state, the write
+   * is retried.
    *
    * @param key the key of the projection instance, or empty for all instances
    */

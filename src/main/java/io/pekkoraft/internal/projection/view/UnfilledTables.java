@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning when the application reads a table of a view (a read model in the event store)
- * before any projection has begun to fill that table. Such a table appears empty, which would hide
- * a mistake such as a misspelled name. The read must not fail, because on a first deployment the
+ * before any projection has declared that table. Such a table appears empty, which would hide a
+ * mistake such as a misspelled name. The read must not fail, because on a first deployment the
  * reader may simply start before the projection.
  *
  * <p>Each table is reported at most once per actor system. This class is thread-safe.

@@ -214,8 +214,9 @@ public final class ViewReads<R> {
     OptionalLong largeChange = OptionalLong.empty();
 
     /**
-     * True if a large change (a commit that does not fit in one Raft command) happened between two
-     * of the parts, so that the result must be read again.
+     * True if two of the parts disagree about which large change (a commit that does not fit in one
+     * Raft command) was the latest, normally because such a change happened between the two parts.
+     * The result must then be read again.
      */
     boolean isTorn;
 
@@ -279,8 +280,9 @@ public final class ViewReads<R> {
 
   /**
    * Checks the reader's declaration of a table against the stored table, and returns {@code page}.
-   * Logs a warning if the table does not exist, and throws if the key types differ. Without this
-   * check, a reader with a wrong table name or key type would silently find no rows.
+   * This method throws if the key types differ. If the table does not exist, the method reports the
+   * table to {@link UnfilledTables}, which may log a warning. Without this check, a reader with a
+   * wrong table name or key type would silently find no rows.
    */
   private RowPage checked(RowPage page, RowCodec<?> rows) {
     var keyType = page.source().keyType();

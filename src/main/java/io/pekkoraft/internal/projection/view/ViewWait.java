@@ -66,8 +66,8 @@ final class ViewWait {
   private final String subject;
 
   /**
-   * The most recently reported reason why the view does not include the goal yet. The reason is
-   * included in the message of the timeout exception.
+   * The most recently reported reason why the wait has not finished yet. The reason is included in
+   * the message of the timeout exception.
    */
   private volatile Optional<String> obstacle = Optional.empty();
 
@@ -134,8 +134,8 @@ final class ViewWait {
     if (result.isDone() || remaining.isNegative() || remaining.isZero()) {
       return;
     }
-    // Until an obstacle is known, hold the request for at most half of the remaining time, so that
-    // the leader reports the obstacle in time for the timeout's error message.
+    // Until an obstacle is known, hold the request for at most about half of the remaining time, so
+    // that the leader reports the obstacle in time for the timeout's error message.
     var wanted = obstacle.isPresent() ? remaining : remaining.dividedBy(2);
     var hold = Duration.ofMillis(Math.min(MAX_HOLD.toMillis(), wanted.toMillis() + 1));
     var request = new AwaitView(stored.name(), goal, isOnlyGroup(), entries, hold.toMillis());
@@ -177,9 +177,10 @@ final class ViewWait {
   /**
    * Continues a wait after the leader has replied with the projection's state instead of an
    * obstacle. Such a reply means that further checks must show whether the view includes the goal.
-   * The wait fails if the goal can never be reached. If the store has only one event group, this
-   * method calls {@link #finish} directly. Otherwise, it first searches the groups for unprocessed
-   * events or durable states, which the leader cannot do, and waits again if it finds any.
+   * The wait fails if {@link #requireReachable} rejects the goal, for example because the awaited
+   * event had not been written. If the store has only one event group, this method calls {@link
+   * #finish} directly. Otherwise, it first searches the groups for unprocessed events or durable
+   * states, which the leader cannot do, and waits again if it finds any.
    *
    * @param hasSkipped true if the projection has skipped an envelope that may be the awaited event,
    *     or an earlier event of the same entity
@@ -227,8 +228,8 @@ final class ViewWait {
    * Completes the wait after the projection's offsets have passed the goal. The offsets do not
    * prove that the events were processed, so the wait fails if a relevant event may have been
    * skipped (passed without processing it), or swept (physically removed) before the projection
-   * read it. A wait for {@link WaitGoal.Current} ignores swept events whose loss the application or
-   * an operator has accepted.
+   * read it. A wait for {@link WaitGoal.Current} normally ignores swept events whose loss the
+   * application or an operator has accepted.
    *
    * <p>The store keeps a list of the skipped events. A skip that is on the list normally fails only
    * a wait for that event or for a later event of the same entity. A wait for {@link
@@ -269,8 +270,8 @@ final class ViewWait {
   }
 
   /**
-   * Returns the reason why the view may have missed events of the awaited entity, or empty if there
-   * is no such reason.
+   * Returns the reason why the view may have missed deleted events of the awaited entity, or empty
+   * if this method finds no such reason.
    *
    * <p>A projection has a gap if deleted events were swept (physically removed) before it read
    * them. The event store does not record which entities a gap affects, but an entity that still
@@ -314,9 +315,9 @@ final class ViewWait {
 
   /**
    * Returns {@code reason} if events that the projection needs were swept (physically removed)
-   * before it read them, or empty otherwise. Events do not count if the application or an operator
-   * has accepted their loss. This check is needed because a search for unprocessed events cannot
-   * find swept events.
+   * before it read them, or empty otherwise. Events normally do not count if the application or an
+   * operator has accepted their loss. This check is needed because a search for unprocessed events
+   * cannot find swept events.
    */
   private CompletionStage<Optional<String>> ifAnyIsMissed(ProjectionState state, String reason) {
     return new GapDetector(stored, state.header().buildNumber())

@@ -101,8 +101,8 @@ public final class ViewWriter {
    * quorum (see {@link RowSource}).
    *
    * <p>The value is empty while reads must be linearizable. That is the case at the start of the
-   * run, and after any retry of a transaction. The value is set when a transaction commits offsets
-   * on its first attempt.
+   * run, and after a transaction has had to run its steps again. The value is set when a
+   * transaction commits offsets on its first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
@@ -203,10 +203,10 @@ public final class ViewWriter {
    * Runs as many of the given steps as fit in one transaction, starting with the first step, and
    * commits them.
    *
-   * <p>A failure of the handler is reported in the result. The stage itself fails if a request to
-   * the event store fails, if the handler throws a fatal error, or if the run cannot continue, for
-   * example because the projection was paused. On success, the stage completes on the projection
-   * dispatcher.
+   * <p>A failure of the handler in the first step is reported in the result. The stage itself
+   * normally fails if a request to the event store fails, if the handler throws a fatal error, or
+   * if the run cannot continue, for example because the projection was paused. On success, the
+   * stage completes on the projection dispatcher.
    *
    * @param offsetsAfter a function that returns the offsets to store if the given number of steps
    *     is committed
@@ -294,7 +294,7 @@ public final class ViewWriter {
     /**
      * Loads the rows that the discarded calls of the handler tried to read, and then calls the
      * handler again. One response of the event store may contain only some of these rows, so
-     * loading is repeated until the next step has the rows that it asked for.
+     * loading is normally repeated until the next step has the rows that it asked for.
      *
      * @param needed the missing rows of the next step
      * @param expected the rows to request first, which may include rows for later steps
@@ -358,10 +358,10 @@ public final class ViewWriter {
     }
 
     /**
-     * Returns the reservation to send with the commit. A reservation blocks competing commits for a
-     * limited time, and a duration of 0 requests no reservation. The reservation should last for
-     * another attempt, which takes longer if the handler is slow. The duration is therefore the
-     * time that the transaction has already spent, within a lower and an upper limit.
+     * Returns the reservation to send with the commit. A reservation can block competing commits
+     * for a limited time, and a duration of 0 requests no reservation. A requested reservation
+     * should last for another attempt, which takes longer if the handler is slow. Its duration is
+     * therefore the time that the transaction has already spent, within a lower and an upper limit.
      */
     Reservation reservation() {
       var waited = clock.read().millis() - waitingSince;
@@ -421,8 +421,9 @@ public final class ViewWriter {
    * and returns false. The backfill of this run's set starts when the projection instance next
    * polls the view's state.
    *
-   * @return a stage with true if the caller should call this method again at once, or false if the
-   *     backfill has finished or another run has changed the state of the indexes
+   * @return a stage with true if the caller should call this method again at once. The result is
+   *     false, for example, if the backfill had already finished or another run has changed the
+   *     state of the indexes
    */
   public CompletionStage<Boolean> backfillSome() {
     var stored = run.stored();

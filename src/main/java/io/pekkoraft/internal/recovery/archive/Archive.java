@@ -23,10 +23,10 @@ import java.util.zip.GZIPInputStream;
 /**
  * Reads and writes the objects of an archive, which is the continuous backup for point-in-time
  * recovery. The archive is stored in a directory or in S3, and consists mainly of base backups
- * (full backups) and segments (the writes of a few seconds each). Each segment is stored together
- * with a catalog, which is the table of contents of the whole archive at that time. These objects
- * are grouped into archive generations, each of which is written by a single node. In the following
- * names, G is the number of the generation, and N is the number of the object:
+ * (full backups) and segments (normally the writes of a few seconds each). Each segment is stored
+ * together with a catalog, which is the table of contents of the whole archive at that time. These
+ * objects are grouped into archive generations, each of which is written by a single node. In the
+ * following names, G is the number of the generation, and N is the number of the object:
  *
  * <pre>
  *   claims/G                    the marker of {@link ArchiveGeneration} G, which contains its random ID
@@ -69,8 +69,8 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /**
-   * Finds the newest segment, and returns a planner for restores that is based on that segment's
-   * {@link ArchiveCatalog}, the table of contents of the whole archive.
+   * Finds the newest readable segment, and returns a planner for restores that is based on that
+   * segment's {@link ArchiveCatalog}, the table of contents of the whole archive.
    */
   public RestorePlanner planner() {
     return new RestorePlanner(this, NewestSegment.search(this));
@@ -131,9 +131,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /**
-   * Returns true if the archive generation's marker still exists and no later generation has
-   * started. In that case, the next archiver will find all segments that were uploaded before this
-   * call, because it searches for segments only after it has created its own marker.
+   * Returns true if the archive generation's marker is still intact and the next generation has no
+   * marker, which normally means that no later generation has started. In that case, the next
+   * archiver will find all segments that were uploaded before this call, because it searches for
+   * segments only after it has created its own marker.
    */
   boolean isNewest(ArchiveGeneration generation) {
     return has(generation) && !hasBegun(generation.number() + 1);

@@ -33,14 +33,14 @@ import java.util.Optional;
  *     which verifies that the archive belongs to this cluster; see {@link SegmentId}
  * @param end the end of the archive. It consists of three values: the number of this catalog's
  *     segment, the offset (the position in the order of all writes to the event store) up to which
- *     writes are archived, and the time at which the last range in {@code times} ends
+ *     writes are archived, and a time, which is normally the end of the last range in {@code times}
  * @param positions for each event group (a Raft group of the event store), the last batch of writes
  *     that is completely archived
  * @param bytes the total compressed size of all segments so far, including the segments that have
  *     expired because they were older than the retention period
- * @param elapsedMillis the clock that measures the retention period and the intervals of periodic
- *     tasks. It is the sum of the {@link ElapsedTime} that all archivers have measured, and does
- *     not advance while no node is running
+ * @param elapsedMillis the clock that measures the retention period and the intervals of some
+ *     periodic tasks. It is the sum of the {@link ElapsedTime} that all archivers have measured,
+ *     and does not advance while no node is running
  * @param generations the archive generations that have segments and have not expired, oldest first.
  *     The list is empty only before the first segment
  * @param times the time ranges in which the timestamps of writes are reliable enough for a restore
@@ -152,9 +152,9 @@ record ArchiveCatalog(
   }
 
   /**
-   * Returns a copy of this catalog with a permanent gap after its segment. The gap records that the
-   * writes which follow the segment can no longer be archived. In contrast, a gap that is caused by
-   * an unreadable segment disappears if an operator puts that segment back.
+   * Returns a copy of this catalog with a permanent gap after its segment. The gap records that
+   * writes are missing after the segment. In contrast, a gap that is caused by an unreadable
+   * segment disappears if an operator puts that segment back.
    */
   ArchiveCatalog withGap(String cause) {
     var reason =
@@ -247,8 +247,9 @@ record ArchiveCatalog(
   }
 
   /**
-   * Returns the time ranges that can be restored, in ascending order. A time can be restored if the
-   * cluster's clock was trusted at that time and a {@link BackupChain} covers it.
+   * Returns the time ranges that can be restored, in ascending order. A time can be restored if it
+   * is {@linkplain TrustedTimes#trusted trusted} (considered correct) and a {@link BackupChain}
+   * covers it.
    */
   List<RestorableRange> ranges() {
     var chains = chains();

@@ -16,7 +16,7 @@ import java.util.function.LongPredicate;
 
 /**
  * The background task that enforces {@code archive.retention} for the archive (the continuous
- * backup). It deletes the data that is not needed for a restore to any time within the retention
+ * backup). It deletes data that is not needed for a restore to any time within the retention
  * period.
  *
  * <p>The archive is divided into consecutively numbered {@linkplain ArchiveGeneration generations}.
@@ -31,9 +31,9 @@ import java.util.function.LongPredicate;
  * first week expire on day 14.
  *
  * <p>Expired generations are first removed from the {@link ArchiveCatalog}. Their objects are
- * deleted after a grace period of up to an hour, which allows a running restore to finish. Ages are
- * measured in {@link ElapsedTime}, which counts only the time during which the cluster runs. A wall
- * clock that jumps ahead therefore does not cause any deletion. This class is not thread-safe.
+ * deleted after a grace period of up to an hour, which gives a running restore time to finish. Ages
+ * are measured in {@link ElapsedTime}, which counts only the time during which the cluster runs. A
+ * wall clock that jumps ahead therefore does not cause any deletion. This class is not thread-safe.
  */
 final class ArchiveExpiry implements BackgroundTasks.Task {
   private static final Duration MAX_GRACE = Duration.ofHours(1);
@@ -105,7 +105,7 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
 
   /**
    * The first phase of an expiry. This job verifies the oldest base backup that must be kept and,
-   * if that backup is intact, removes all older data from the catalog.
+   * if that backup is intact, removes the older backups and archive generations from the catalog.
    */
   private final class Withdrawal implements BackgroundJob {
     private final ArchiveGeneration own;

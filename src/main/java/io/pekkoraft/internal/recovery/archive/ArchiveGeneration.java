@@ -14,10 +14,10 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * certain to find the upload. If the marker exists, the old archiver stops and does not report the
  * upload as restorable.
  *
- * <p>An archiver also starts a new generation when the current generation has about a day's worth
- * of segments, which limits the number of objects in a folder. It usually starts a generation
- * before a base backup (a full backup) too. {@link ArchiveExpiry} deletes only whole generations,
- * and can then delete the older data without deleting that backup.
+ * <p>An archiver normally also starts a new generation when the current generation has about a
+ * day's worth of segments, which limits the number of objects in a folder. It usually starts a
+ * generation before a base backup (a full backup) too. {@link ArchiveExpiry} deletes only whole
+ * generations, and can then delete the older data without deleting that backup.
  *
  * @param number the number of the generation. The generations at an archive location are numbered
  *     consecutively from 1

@@ -130,7 +130,7 @@ record ArchiveInventory(
    * Returns an inventory that records the result of a restore drill (a test restore).
    *
    * @param folder the folder of the base backup that the drill restored, or empty if the drill
-   *     found no base backup
+   *     found no suitable base backup
    */
   ArchiveInventory withDrill(Optional<String> folder, RestoreDrill result) {
     var outcome =

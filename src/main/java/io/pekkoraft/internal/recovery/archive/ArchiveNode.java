@@ -136,10 +136,10 @@ public final class ArchiveNode {
 
   /**
    * An actor system setup for a node in a simulation test. It supplies the object store, a small
-   * segment size, and replacements for the two records that a real node keeps on its disk. One is
-   * the node's {@link LastSeenSegment}. The other is its {@link DurableWriteGate.Mark}, which
-   * records whether the node must reject writes because a standby (a copy of the data that follows
-   * the archive) may replace this cluster.
+   * segment size, and replacements for two records that a real node keeps on its disk. One is the
+   * node's {@link LastSeenSegment}. The other is its {@link DurableWriteGate.Mark}, which records
+   * whether the node must reject writes, for example because a standby (a copy of the data that
+   * follows the archive) may replace this cluster.
    */
   static final class Simulated extends Setup {
     private final ObjectStore store;
@@ -163,8 +163,7 @@ public final class ArchiveNode {
    * The result of {@link #archiveAll}.
    *
    * @param catalog the archive's table of contents, as stored in one of the segments. That segment
-   *     and the earlier ones cover all writes that were acknowledged before {@code archiveAll} was
-   *     called
+   *     ends after all writes that were acknowledged before {@code archiveAll} was called
    * @param machines the folder of the newest set of machine group snapshots, or empty if no set was
    *     needed because there are no machine groups
    */
@@ -251,9 +250,10 @@ public final class ArchiveNode {
   }
 
   /**
-   * Cancels throttled work and waits for the archive's threads while the actor system terminates.
-   * Without this wait, a base backup that is still running could change files while the node's next
-   * start is using them, or while their directory is being deleted.
+   * Cancels the work that sleeps in a throttle, and waits a limited time for the archive's threads
+   * while the actor system terminates. Without this wait, a base backup that is still running could
+   * change files while the node's next start is using them, or while their directory is being
+   * deleted.
    */
   private void endWork() {
     terminated.countDown();
@@ -385,8 +385,9 @@ public final class ArchiveNode {
   /**
    * Writes a note to the archive that the nodes have just physically removed deleted data from
    * their files ({@code ctl erase}). A standby (a copy of the data that follows the archive) reads
-   * the note, and then removes that data from its own files too. The future fails if the {@link
-   * OwnershipCheck} has forbidden the cluster to write to the archive location.
+   * the note, so that it can remove that data from its own files too. The future fails if this node
+   * knows that the {@link OwnershipCheck} has forbidden the cluster to write to the archive
+   * location.
    */
   public CompletableFuture<Void> noteErasure() {
     if (archiver.isRefused()) {
@@ -415,8 +416,8 @@ public final class ArchiveNode {
   }
 
   /**
-   * Adds a task to the given phase of the coordinated shutdown. The task waits until the last
-   * writes are archived, but for at most 90% of the phase's timeout.
+   * Adds a task to the given phase of the coordinated shutdown. If an upload is possible, the task
+   * waits for the last writes to be archived, but for at most 90% of the phase's timeout.
    */
   private void uploadAtStop(String phase, BooleanSupplier isPossible) {
     var shutdown = CoordinatedShutdown.get(system);

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * found before a restore needs the affected data. It reads the <em>base backups</em>, which are
  * full backups, and the numbered <em>segments</em>, each a stored object that holds a few seconds
  * of writes. The other periodic checks are not enough: the {@link MissingObjectCheck} relies on
- * names and sizes to detect damage, and a restore drill (a test restore) does not read the older
- * base backups.
+ * names and sizes to detect damage, and a restore drill (a test restore) normally does not read the
+ * older base backups.
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments up to the next backup, in the same way as a
@@ -27,8 +27,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * the pass when it becomes the archiver (the node that writes the archive).
  *
  * <p>If a base backup is damaged, a restore can start from an older backup, but nothing can replace
- * the segments after the newest base backup. A <em>short pass</em> therefore reads only those
- * segments, on each day between two full passes. This class is not thread-safe.
+ * the segments after the newest base backup. A <em>short pass</em> therefore normally reads only
+ * those segments, on each day between two full passes. This class is not thread-safe.
  */
 final class ArchiveScrub {
   static final int SEGMENTS_PER_RUN = 250;
@@ -139,7 +139,7 @@ final class ArchiveScrub {
 
   /**
    * Returns a job that checks the object which an operator's command has reported as damaged, or
-   * empty if there is no such report. The job then starts a new full pass, because the command
+   * empty if no such report is pending. The job then starts a new full pass, because the command
    * stopped at the first damaged object and there may be more.
    */
   Optional<BackgroundJob> checkReported(ArchiveCatalog catalog) {
@@ -185,7 +185,7 @@ final class ArchiveScrub {
 
   /**
    * Returns a job that reads the next portion of the archive, or empty if no scrub pass is in
-   * progress or due.
+   * progress or due, or if there is no usable base backup.
    */
   Optional<BackgroundJob> advance(ArchiveCatalog catalog) {
     var progress = Progress.of(catalog);

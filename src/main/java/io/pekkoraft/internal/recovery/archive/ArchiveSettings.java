@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * The settings of the archive (the continuous backup for point-in-time recovery). They are read
  * from the configuration section {@code pekko-raft.archive}, which reference.conf documents. The
  * exception is {@code scrubInterval}, which comes from {@link InternalLimits} and determines how
- * often the archive is read to detect corruption.
+ * often the whole archive is read to detect corruption.
  */
 public record ArchiveSettings(
     String location,
@@ -27,10 +27,10 @@ public record ArchiveSettings(
   /**
    * The maximum disk space, in bytes, in which a node keeps writes that have not been archived yet,
    * for example while the archive is unreachable. This is enough for 17 minutes at 1 MiB/s. The
-   * space is divided equally among the node's replicas. A replica that exceeds its share drops its
-   * copies of the unarchived writes, although the writes stay in its database. If no other replica
-   * has such copies, the archive records a gap (a period that cannot be restored) and continues
-   * with a new base backup (a full backup).
+   * space is divided equally among the node's replicas. A replica that exceeds its share normally
+   * drops its copies of the unarchived writes, although the writes stay in its database. If no
+   * other replica has such copies, the archive records a gap (a period that cannot be restored) and
+   * continues with a new base backup (a full backup).
    */
   public static final long MAX_BACKLOG_BYTES = 1 << 30;
 

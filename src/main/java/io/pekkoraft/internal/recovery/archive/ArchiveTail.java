@@ -249,9 +249,10 @@ public final class ArchiveTail implements RestoreSource {
 
   /**
    * Returns the {@link #newest} state of a cluster that the command {@code ctl close} has closed
-   * for writes. Throws unless that state includes everything that the cluster acknowledged before
-   * it was closed. Unlike {@link #newest}, this method does not fall back to an older snapshot of a
-   * state machine if the snapshot named in the parameter {@code stop} is damaged.
+   * for writes. Throws unless that state includes all writes to the event store that the cluster
+   * acknowledged before it was closed. Unlike {@link #newest}, this method does not fall back to an
+   * older snapshot of a state machine if the snapshot named in the parameter {@code stop} is
+   * damaged.
    *
    * @param stop the last segment with acknowledged writes, and the last state machine snapshots, as
    *     the cluster declared them when it was closed

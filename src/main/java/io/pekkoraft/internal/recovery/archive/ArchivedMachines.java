@@ -26,8 +26,8 @@ import java.util.stream.LongStream;
  *
  * <p>The {@link ArchiveCatalog} does not list the sets, because the default settings can produce
  * about two thousand per week. Instead, the sets are numbered within the folder of their {@link
- * ArchiveGeneration}. A generation is a period in which a single node writes the archive. All
- * objects of a generation expire together. For a group that has not changed, a set may refer to the
+ * ArchiveGeneration}. A generation is a period in which a single node writes the archive. The sets
+ * expire together with their generation. For a group that has not changed, a set may refer to the
  * snapshot in an earlier set. That set is always in the same generation, so a snapshot never
  * expires before the sets that need it.
  *
@@ -74,7 +74,7 @@ record ArchivedMachines(Archive archive) {
    * Selects the snapshot of each machine group for a restore that starts from {@code base}.
    *
    * @param end the position at which the restore stops. If this is the end of the archive, the
-   *     newest set is used, even if that set is newer than the last segment
+   *     newest set is normally used, even if that set is newer than the last segment
    * @param time the time of {@code end}
    */
   SavedMachines upTo(ArchiveCatalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
@@ -95,8 +95,8 @@ record ArchivedMachines(Archive archive) {
         generations.stream().filter(it -> it.number() >= base.generation().number()).toList();
     if (!offer(sinceBase, isInTime.and(precedesBase.negate()), saved)
         && !saved.offerUnchecked(baseFiles)) {
-      // Fall back to sets from before the base backup, because some group has no snapshot in the
-      // later sets or in the backup. That can happen if the group was unavailable during the
+      // Fall back to sets from before the base backup, because some group has no usable snapshot in
+      // the later sets or in the backup. That can happen if the group was unavailable during the
       // backup.
       offer(generations, precedesBase, saved);
     }
@@ -105,8 +105,8 @@ record ArchivedMachines(Archive archive) {
 
   /**
    * Offers the sets that match {@code suits} to {@code saved}, newest first. From each set, {@code
-   * saved} takes the intact snapshots of the groups for which it has no snapshot yet. Returns true
-   * as soon as every group has a snapshot, or false if the sets run out first.
+   * saved} takes the intact snapshots of the groups that it is still missing. Returns true as soon
+   * as no group is missing, or false if the sets run out first.
    */
   private boolean offer(
       List<ArchiveGeneration> generations, Predicate<StoredSet> suits, SavedMachines saved) {

@@ -89,7 +89,7 @@ public record ArchivedStops(Archive archive) {
    * @param segment the number of the last archive segment that the takeover includes
    * @param reopenings the number of times that {@code ctl open --force} had been run, or empty if
    *     that number could not be read. That command reopens the former cluster despite a promotion,
-   *     so a later increase of the number invalidates the takeover
+   *     so a later increase of the number normally invalidates the takeover
    */
   public record Takeover(
       String promotion, Optional<Long> stop, long segment, Optional<Long> reopenings) {}
@@ -139,11 +139,11 @@ public record ArchivedStops(Archive archive) {
     var claim =
         claimOf(standby).filter(it -> it.isOwn() && recorded.equals(Optional.of(it.promotion())));
     var hasWon = isStillTheEnd(end);
-    // Revoke the failed promotion, unless a second command for the same standby relies on it. Such
-    // a command first creates the ".shared" object and then checks the final segment. This code
-    // uses the opposite order: it has found the final segment invalid, and now looks for the
-    // ".shared" object. If that object is missing, a second command has yet to check the final
-    // segment, and will find it invalid too.
+    // Revoke the failed promotion, unless a second command may rely on it. Such a command first
+    // creates the ".shared" object and then checks the final segment. This code uses the opposite
+    // order: it has found the final segment invalid, and now looks for the ".shared" object. If
+    // that object is missing, a second command has yet to check the final segment, and will find it
+    // invalid too.
     if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }
@@ -175,9 +175,9 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Checks whether a takeover is still valid. The result is {@link Standing#VOID} only if an object
-   * in the archive proves that the takeover is invalid. Missing objects prove nothing, because an
-   * operator deletes the former archive after a successful failover. If the archive cannot be read,
-   * this method returns {@link Standing#UNKNOWN} instead of throwing.
+   * in the archive indicates that the takeover is invalid. Missing objects prove nothing, because
+   * an operator deletes the former archive after a successful failover. If the archive cannot be
+   * read, this method returns {@link Standing#UNKNOWN} instead of throwing.
    */
   public Standing standingOf(Takeover takeover) {
     try {
@@ -185,9 +185,10 @@ public record ArchivedStops(Archive archive) {
       if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
-        // While the promotion is recorded, no closed node of the former cluster accepts writes
-        // again (unless it runs with archive.final-segment = off). That is true even if a `ctl
-        // open` that lost the race with the promotion has marked the stop as resumed.
+        // A closed node of the former cluster keeps rejecting writes as long as it finds the
+        // promotion in the archive (unless it runs with archive.final-segment = off). That is true
+        // even if a `ctl open` that lost the race with the promotion has marked the stop as
+        // resumed.
         return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
@@ -282,8 +283,8 @@ public record ArchivedStops(Archive archive) {
   // Methods that the archived cluster calls.
 
   /**
-   * Starts a new stop by creating its object. Returns empty if another node has started a stop at
-   * the same moment.
+   * Starts a new stop by creating its object. Normally returns empty if another node has started a
+   * stop at the same moment.
    */
   Optional<CloseAttempt> begin(List<PeerId> peers) {
     var stop = new CloseAttempt(newest() + 1, UUID.randomUUID().toString(), peers);

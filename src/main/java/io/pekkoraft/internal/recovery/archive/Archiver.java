@@ -146,8 +146,8 @@ final class Archiver implements BackgroundJob {
   private Optional<OwnGeneration> ownGeneration = Optional.empty();
 
   /**
-   * True once a round has tried to load the catalog of the last segment that this node confirmed
-   * before its latest restart.
+   * True once a round has finished looking for the catalog of the last segment that this node
+   * confirmed before its latest restart.
    */
   private boolean hasLoadedLastSeen;
 
@@ -424,7 +424,7 @@ final class Archiver implements BackgroundJob {
   /**
    * Returns true if this node can keep writing to its archive generation. That requires that the
    * generation is not ready to end, that the last object which this node wrote still exists, and
-   * that no other node has confirmed a later segment.
+   * that no other node reports that it has confirmed a later segment.
    */
   private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
     if (own.isEnding && own.changes.isEmpty()) {
@@ -531,8 +531,8 @@ final class Archiver implements BackgroundJob {
   /**
    * Finishes a round that has confirmed a segment.
    *
-   * @param isComplete true if the archive now contains all writes from before the round. If false,
-   *     the next round starts immediately
+   * @param isComplete true if the archive is now known to contain all writes from before the round.
+   *     If false, the next round starts immediately
    */
   private Next endRoundAfter(OwnGeneration own, boolean isComplete) {
     if (isComplete) {
@@ -593,7 +593,8 @@ final class Archiver implements BackgroundJob {
     if (written.filter(this::needsConfirmation).isPresent()) {
       var object = written.get().object();
       confirm(archive.catalogIfIntact(object).orElseThrow(() -> notVisibleHere(object)));
-      // Discard the measured time, because the archiver has added it to the catalog.
+      // Discard the measured time, because the archiver measures the same period and adds it to the
+      // catalog.
       elapsed.take();
     }
     var failed = all.stream().flatMap(it -> it.problem().stream()).findFirst();
@@ -606,8 +607,8 @@ final class Archiver implements BackgroundJob {
 
   /**
    * Returns true if this node should confirm a segment that an archiver has reported. Returns false
-   * if the segment is already confirmed, or if it is older than the last confirmed segment, as in a
-   * report from a deposed archiver.
+   * if this node's status already shows the segment as confirmed, or if the segment is older than
+   * the last confirmed segment, as in a report from a deposed archiver.
    */
   private boolean needsConfirmation(SegmentId written) {
     return lastSeen.segmentId().map(seen -> seen.compareTo(written) <= 0).orElse(true)
@@ -631,7 +632,7 @@ final class Archiver implements BackgroundJob {
   /**
    * Changes the inventory in the catalog, for example to add a base backup. A catalog is stored
    * only as part of a segment, so this method triggers an extra round. If that round fails, the
-   * change remains pending for the following rounds.
+   * change remains pending for the following rounds of the same generation.
    *
    * @param generation the archive generation in which the caller found the reason for the change
    * @return a future that completes when a confirmed segment contains the change, or fails if the
@@ -709,7 +710,8 @@ final class Archiver implements BackgroundJob {
    * restart.
    *
    * @return a future that completes with true when the request is recorded, or with false if {@link
-   *     #catalogIfWriting} is empty or this node's last round failed
+   *     #catalogIfWriting} is empty or this node's {@link ArchiverStatus#problem status} shows that
+   *     its last round failed
    */
   CompletableFuture<Boolean> requestBase() {
     var now = status;
@@ -788,9 +790,9 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns the most recently reported damage, provided that a {@link BackupChain} in the catalog
-   * still depends on the damaged object. On a node that is not the archiver, the report expires
-   * after {@link #DAMAGE_WARNING_DURATION}.
+   * Returns the most recently reported damage, provided that the report has not been dismissed and
+   * a {@link BackupChain} in the catalog still depends on the damaged object. On a node that is not
+   * the archiver, the report expires after {@link #DAMAGE_WARNING_DURATION}.
    */
   Optional<ArchiveDamage> reportedDamage() {
     var now = status;
@@ -818,8 +820,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns the catalog of the last confirmed segment if this node is the archiver and has written
-   * that segment, or empty otherwise.
+   * Returns the catalog of the last confirmed segment if this node has written that segment and, as
+   * of its last round, is still writing the archive. Returns empty otherwise.
    */
   Optional<ArchiveCatalog> catalogIfWriting() {
     return status.catalogIfWriting();
@@ -842,8 +844,9 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns true if this node has confirmed a segment, possibly before a restart, and the last such
-   * segment was at the configured location. This method may block to read the node's disk.
+   * Returns true if this node has a record of the last segment that it confirmed, possibly before a
+   * restart, and that segment was at the configured location. This method may block to read the
+   * node's disk.
    */
   boolean hasSeenSegment() {
     return Optional.ofNullable(lastSeen).orElseGet(readLastSeen).segmentId().isPresent();

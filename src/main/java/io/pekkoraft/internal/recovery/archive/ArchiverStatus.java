@@ -8,19 +8,20 @@ import java.util.Optional;
  * An immutable snapshot of what a node's {@link Archiver} has found out about the archive (the
  * continuous backup). The {@code Archiver} can block for minutes when it accesses the
  * <em>location</em>, where the archive is stored. It therefore publishes this value for threads
- * that must not wait. Every node has an {@code Archiver}, but only one node at a time, the
+ * that must not wait. Every node has an {@code Archiver}, but normally only one node at a time, the
  * <em>uploading node</em>, uploads segments.
  *
  * <p>A segment (an uploaded object with writes) starts with a catalog, the table of contents of the
- * archive. A segment is <em>confirmed</em> when the node has successfully read it, or at least its
- * catalog, from the location.
+ * archive. A node <em>confirms</em> a segment (records it as archived) only after it has
+ * successfully read the segment, or at least its catalog, from the location.
  *
  * @param confirmed the catalog of the newest confirmed segment. Empty until this node has read a
  *     catalog, and whenever {@code refusal} is present
  * @param confirmedNanos the monotonic time at which this node last confirmed a new segment, or at
  *     which the node started
- * @param isWriting true if this node uploaded the last confirmed segment and its {@link
- *     ArchiveGeneration} (a period in which one node writes the archive) has not ended since
+ * @param isWriting true if this node uploaded the last confirmed segment and, as far as the node
+ *     knows, its {@link ArchiveGeneration} (a period in which one node writes the archive) has not
+ *     ended since
  * @param archiverId the ID of the last archive generation that this process has started. The ID is
  *     kept after the generation has ended, so that the {@link OwnershipCheck} can tell that this
  *     cluster, and not a clone of it, wrote the generation

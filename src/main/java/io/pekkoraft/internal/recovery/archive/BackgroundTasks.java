@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs the slow maintenance work of the archive (the continuous backup). This work can take hours,
- * so it runs in a separate job and does not delay the {@link Archiver}'s uploads of new writes.
- * Each periodic <em>run</em> executes the following tasks in sequence, most urgent first:
+ * so it runs in a different job from the {@link Archiver}'s uploads of new writes. Each periodic
+ * <em>run</em> executes the following tasks in sequence, most urgent first:
  *
  * <ol>
  *   <li>{@link ArchiveScrub#checkReported} checks an archived object that has been reported as
@@ -53,8 +53,8 @@ final class BackgroundTasks implements BackgroundJob {
     WORKING,
 
     /**
-     * Waiting until the catalog contains the results of the task that has just finished, because
-     * the next task must see those results.
+     * Waiting for the results of the task that has just finished to be recorded in the catalog,
+     * because the next task must see those results.
      */
     RECORDING
   }

@@ -23,8 +23,8 @@ record BackupChain(BaseBackup base, ArchivePosition first, ArchivePosition last)
   }
 
   /**
-   * Returns the part of {@code range} that this chain can restore, or empty if the chain does not
-   * overlap the range.
+   * Returns the part of {@code range} that this chain can restore, or empty if there is no such
+   * part.
    */
   Optional<TrustedTimeRange> partOf(TrustedTimeRange range) {
     if (range.last().isBefore(first) || last.isBefore(range.first())) {

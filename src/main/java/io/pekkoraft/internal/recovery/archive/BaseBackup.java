@@ -70,7 +70,8 @@ record BaseBackup(
 
   /**
    * Returns this entry as it should appear in the catalog of a new segment that ends at {@code
-   * end}. If that segment is the first to reach {@link #offset}, its end becomes {@link #first}.
+   * end}. If {@link #first} is still empty and that segment reaches {@link #offset}, its end
+   * becomes {@code first}.
    */
   BaseBackup afterSegment(ArchivePosition end, long elapsed) {
     if (first.isPresent()) {

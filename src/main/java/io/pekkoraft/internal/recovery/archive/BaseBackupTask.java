@@ -24,10 +24,10 @@ import java.util.function.Function;
  * For example, after a backup of 10 GB, 2 GB of segments per day trigger the next backup after 2.5
  * days. With 0.1 GB per day, the next backup follows after the default interval of 7 days.
  *
- * <p>A gap (a place at which writes are missing from the segments), a damaged file in the archive,
- * a failed restore drill (test restore), or an operator's request triggers a backup immediately. If
- * this node runs Raft groups that the application has spawned itself (plain groups), a backup is
- * due daily, because segments do not cover those groups.
+ * <p>A gap (a place at which writes are missing from the segments), a damaged base backup or
+ * segment, a failed restore drill (test restore), or an operator's request triggers a backup
+ * immediately. If this node runs Raft groups that the application has spawned itself (plain
+ * groups), a backup is due at least daily, because segments do not cover those groups.
  *
  * <p>The task decides on the basis of the {@link ArchiveCatalog}, the archive's table of contents,
  * which the {@link Archiver} uploads with each segment. This class is not thread-safe.
@@ -112,9 +112,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   }
 
   /**
-   * Returns true if the current archive generation contains more than a day's worth of segments and
-   * should be ended. The size is limited because readers hold the listing of a whole generation in
-   * memory.
+   * Returns true if the current archive generation should be ended because of its size. That is the
+   * case if its number of segments exceeds both a day's worth and {@link #MIN_GENERATION_SEGMENTS}.
+   * The size is limited because readers hold the listing of a whole generation in memory.
    */
   private boolean isTooLong(SegmentId end) {
     var roundsPerDay = Duration.ofDays(1).dividedBy(settings.interval());
@@ -157,9 +157,10 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   /**
    * Returns true if a new base backup is due. That is the case if no usable base backup is newer
-   * than the last gap, the last discovery of a damaged file in the archive, and the last request
+   * than the last gap, the last discovery of a damaged base backup or segment, and the last request
    * for a backup. Otherwise the rules for size and age in the class comment decide. Damage to any
-   * file counts, because a storage location that has lost one file may have lost more.
+   * base backup or segment counts, because a storage location that has lost one file may have lost
+   * more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =
@@ -176,8 +177,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   private boolean isOutdated(BaseBackup base, ArchiveCatalog catalog) {
     var now = clock.read();
     // Measure the age both by the catalog's elapsed time, which stands still while no node is
-    // running, and by the wall clock, which may be wrong. Use the greater age, because taking a
-    // base backup too early does no harm.
+    // running, and by the wall clock, provided that the ClusterClock considers the wall clock
+    // correct. Even then, the wall clock may be wrong. Use the greater age, because taking a base
+    // backup too early does no harm.
     var ageMillis =
         Math.max(
             catalog.elapsedMillis() - base.elapsedMillis(),

@@ -141,7 +141,8 @@ final class BaseUpload implements BackgroundJob {
   }
 
   /**
-   * Uploads one chunk of the current file, and requests the next chunk.
+   * Uploads one chunk of the current file, and requests the next chunk unless all files have been
+   * uploaded.
    *
    * @param piece the chunk, which is empty at the end of a file
    */

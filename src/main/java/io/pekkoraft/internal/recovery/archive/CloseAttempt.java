@@ -12,8 +12,8 @@ import java.util.List;
  *
  * <p>Version 0.3.0 also started a stop when all nodes shut down. The records that this version
  * wrote have a field {@code isHeld} that distinguishes such a stop from a stop by {@code ctl
- * close}. That field is now ignored, so a node that finds a record of either kind stays closed
- * until an operator runs {@code ctl open}.
+ * close}. That field is now ignored, so a stop that was started by a shutdown also lasts until an
+ * operator runs {@code ctl open}.
  *
  * @param number the number of the stop. The stops of an archive are numbered consecutively from 1
  * @param id a random ID, with which a closed node can distinguish its own archive from another

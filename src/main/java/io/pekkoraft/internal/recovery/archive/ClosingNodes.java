@@ -21,7 +21,7 @@ interface ClosingNodes {
     RUNNING,
     /** The shutdown has started, but the node's application may still write. */
     STOPPING,
-    /** The node is waiting until the last writes have been uploaded to the archive. */
+    /** The node is waiting for the last writes to be uploaded to the archive. */
     WAITING,
     /** The node is no longer waiting for the last upload, and continues its shutdown. */
     LEAVING
@@ -31,8 +31,8 @@ interface ClosingNodes {
    * A node's response, which describes the node's current state.
    *
    * @param node the node's {@link Address}, or empty if Pekko Cluster is not used
-   * @param peers the IDs of the Raft peers on the node. The list is empty if Pekko Cluster is not
-   *     used
+   * @param peers the IDs of the node's Raft peers in the groups that {@link
+   *     ClosingNodes#peersByGroup} returns. The list is empty if Pekko Cluster is not used
    * @param refusal the reason why the node is closed for writes, or empty if it accepts writes
    */
   record Report(
@@ -46,7 +46,8 @@ interface ClosingNodes {
    *     writes)
    * @param object the name of that segment's object in the archive
    * @param machines the archive folder with the latest snapshots of the Raft groups that run the
-   *     application's state machines, or empty if there is no such folder
+   *     application's state machines, or empty if no snapshots were needed because there are no
+   *     such groups
    */
   record Archived(long segment, String object, Optional<String> machines) {}
 

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * current {@link ArchiveGeneration}. Damage is recorded only if the marker is found and a second
  * read also fails.
  *
- * <p>The check methods block while they read the archive. A boolean result is true if the object is
- * intact.
+ * <p>The check methods block while they read the archive. A boolean result is true if the object
+ * passes the check.
  */
 final class DamageCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DamageCheck.class);
@@ -43,8 +43,8 @@ final class DamageCheck {
   }
 
   /**
-   * Checks a base backup by running the caller's {@code read}, and records any damage. Returns true
-   * if the backup is intact.
+   * Checks a base backup by running the caller's {@code read}, and records any damage that the read
+   * finds. Returns true if the backup passes the check.
    */
   boolean checkBase(ArchiveCatalog catalog, BaseBackup base, Runnable read) {
     return check(catalog, read, () -> lossOf(base));
@@ -148,8 +148,8 @@ final class DamageCheck {
   /**
    * Checks a segment by running the caller's {@code read}, which may also detect that the segment
    * does not continue the previous segment. If the check fails, this method records in the catalog
-   * that the archive has a gap (a place that no restore can cross). Returns true if the segment is
-   * intact.
+   * that the archive has a gap (a place that no restore can cross). Returns true if the segment
+   * passes the check.
    */
   boolean checkSegment(ArchiveCatalog catalog, long segment, Runnable read) {
     return check(
@@ -163,10 +163,10 @@ final class DamageCheck {
   }
 
   /**
-   * Returns the position in the archive at which the segment before {@code segment} ends. If that
-   * earlier segment is also missing or corrupt, only its number is known, and the other fields of
-   * the position are 0. They are not needed, because no restore can reach the end of such a
-   * segment.
+   * Returns the position in the archive at which the segment before {@code segment} ends. If the
+   * catalog of that earlier segment is also missing or corrupt, only the segment's number is known,
+   * and the other fields of the position are 0. They are not needed, because no restore can reach
+   * the end of such a segment.
    */
   private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)

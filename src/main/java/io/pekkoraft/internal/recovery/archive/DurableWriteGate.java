@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * <p>A standby is a copy of the data that follows the archive (the continuous backup), and a
  * <em>promotion</em> turns the standby into a new cluster. Before a planned promotion, {@code ctl
  * close} performs a <em>stop</em>: it closes the nodes and declares a <em>final segment</em>. A
- * segment is one upload to the archive, and the segments up to the final one contain every
- * acknowledged write. If the operator decides against the promotion, {@code ctl open} ends the stop
- * by marking its final segment as invalid in the archive.
+ * segment is one upload to the archive, and the final segment is the one up to which the archive
+ * contains every acknowledged write. If the operator decides against the promotion, {@code ctl
+ * open} ends the stop by marking its final segment as invalid in the archive.
  *
  * <p>Suppose that {@code ctl close} declares segment 42 final, and the nodes then restart while the
  * archive is unreachable. If they accepted writes again, a promotion would still find that
@@ -221,9 +221,10 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Loads the node's saved state, and closes the node for writes if it was closed before it
-   * restarted. Call this method before the node's Raft peers start. A node without a data directory
-   * (the directory for its stored data) keeps its state in memory only. This method blocks.
+   * Loads the node's saved state, and normally closes the node for writes if it was closed before
+   * it restarted. Call this method before the node's Raft peers start. A node without a data
+   * directory (the directory for its stored data) keeps its state in memory only. This method
+   * blocks.
    *
    * @throws UncheckedIOException if the saved state cannot be read
    */
@@ -435,8 +436,8 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Returns the problem that makes this node fail its readiness check after a standby has been
-   * promoted, or an empty list otherwise. This method is thread-safe.
+   * Returns the problem that makes this node fail its readiness check once the node has found that
+   * a standby was promoted, or an empty list otherwise. This method is thread-safe.
    */
   public List<Problem> problems() {
     return whyNotReady.stream()

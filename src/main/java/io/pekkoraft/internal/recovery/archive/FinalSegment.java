@@ -6,9 +6,9 @@ import java.util.Optional;
  * Identifies the segment up to which the archive (the continuous backup) contains every
  * acknowledged write of a cluster that {@code ctl close} has closed for writes. A segment is an
  * uploaded object with a range of writes. A standby is a copy of the data that keeps applying new
- * segments. Once a standby has applied this segment, it can take over from the closed cluster
- * without losing an acknowledged write. Later segments may follow, but they contain no further
- * acknowledged writes as long as the cluster stays closed.
+ * segments. Once a standby has applied this segment, it can normally take over from the closed
+ * cluster without losing an acknowledged write. Later segments may follow, but they contain no
+ * further acknowledged writes as long as the cluster stays closed.
  *
  * @param stop the number of the {@link CloseAttempt} that closed the cluster
  * @param segment the number of the segment within the whole archive

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
  * The consecutive batches of one event group in an {@link ArchiveSegment}.
  *
  * <p>An event group is a Raft group that stores a share of the event store's entities, and commits
- * its writes in numbered batches. Each write in a batch ends with a write marker, which records the
- * write's time and its offsets (its positions in the order of all writes to the event store). A
- * running hash over all of a group's batches lets a reader check that two lists of batches belong
- * to the same history.
+ * its writes in numbered batches. Each write ends with a write marker, which records the write's
+ * time and its offsets (its positions in the order of all writes to the event store). A running
+ * hash over all of a group's batches lets a reader check that two lists of batches belong to the
+ * same history.
  *
  * @param start the position before the first batch, which includes the running hash up to that
  *     point. For example, if the position is that of batch 900, the list starts with batch 901

@@ -23,8 +23,8 @@ final class LastUpload implements BackgroundJob {
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
 
   /**
-   * The last batch of writes that each event store replica on this node had applied when the job
-   * ran its first step. Empty before that step.
+   * The last batch of writes that each running event store replica on this node had applied when
+   * the job ran its first step. Empty before that step.
    */
   private Optional<List<BatchPosition>> applied = Optional.empty();
 
@@ -77,8 +77,8 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Returns true if the archive, as the given catalog (its table of contents) describes it,
-   * contains all writes in {@link #applied} and can restore them.
+   * Returns true if the archive, as the given catalog (its table of contents) describes it, is
+   * known to contain all writes in {@link #applied} and can restore them.
    *
    * <p>Batches that contain only the event store's own bookkeeping need not be archived, because
    * the upload rounds themselves cause such batches.

@@ -51,7 +51,7 @@ import java.util.function.Predicate;
  *
  * <p>A snapshot also records the remaining delay of each pending timer that the state machine has
  * started with a delay. That delay shrinks even in an idle group. If this always counted as a
- * change, the group's snapshot would be uploaded in every interval. It therefore counts as a change
+ * change, the group's snapshot could be uploaded in every interval. It therefore counts as a change
  * only in the runs that verify the snapshots. After a restore, such a timer waits for the recorded
  * delay, so it fires late by the age of the snapshot.
  */
@@ -122,8 +122,8 @@ final class MachineSnapshotTask implements BackgroundJob {
         new StoredSet(Optional.empty(), Collections.emptySortedMap(), Map.of(), Optional.empty());
 
     /**
-     * Returns true if this set contains or refers to a snapshot with the current state of {@code
-     * group}.
+     * Returns true if this set is known to contain or refer to a snapshot with the current state of
+     * {@code group}.
      */
     boolean covers(String group, Optional<LogEnd> current) {
       var snapshot = lastIndexes.getOrDefault(group, Optional.empty());

@@ -165,9 +165,9 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     }
 
     /**
-     * Returns true if the current segment exists and is not found to be corrupt. Requests the
-     * segment's size by name if the listing omits the segment, and reads the segment if its size is
-     * too small or has changed.
+     * Returns true if the current segment appears to exist and is not found to be corrupt. Requests
+     * the segment's size by name if the listing omits the segment, and reads the segment if its
+     * size is too small or has changed.
      */
     private boolean isSegmentThere() {
       var start = catalog.generationOf(segment);

@@ -54,8 +54,8 @@ record NewestSegment(
       Pattern.compile("generation-\\d+/(\\w+)/segment-(\\d{1,18})");
 
   /**
-   * Searches for the newest segment, using listings as hints. This method is for callers that know
-   * nothing about the archive yet, such as a restore.
+   * Searches for the newest segment, using listings as hints. This method also works for callers
+   * that know nothing about the archive yet, such as a restore.
    */
   static NewestSegment search(Archive archive) {
     var listed =
@@ -71,9 +71,10 @@ record NewestSegment(
     // that folder too. But the folder may also be a leftover: an earlier archive at this location
     // was deleted, and one of its uploads arrived only afterward. A higher generation number
     // therefore does not prove that a segment is newer, so compare the SegmentIds instead. After
-    // such a deletion, the cluster refuses to write here until an operator overrides the refusal
-    // with `ctl claim-archive`. Each SegmentId counts these overrides. The id with the higher count
-    // is newer. If the counts are equal, the segment's number within the whole archive decides.
+    // such a deletion, a cluster that has used the earlier archive refuses to write here until an
+    // operator overrides the refusal with `ctl claim-archive`. Each SegmentId counts these
+    // overrides. The id with the higher count is newer. If the counts are equal, the segment's
+    // number within the whole archive decides.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }
@@ -112,9 +113,9 @@ record NewestSegment(
 
   /**
    * Lists the folders of the archive generations with the given number, and returns the highest
-   * segment ordinal (the number of a segment within its generation) in each folder. There is
-   * normally at most one such folder, but some servers let two nodes create the same marker, and
-   * each node then writes to its own folder.
+   * segment ordinal (the number of a segment within its generation) that the listing shows in each
+   * folder. There is normally at most one such folder, but some servers let two nodes create the
+   * same marker, and each node then writes to its own folder.
    */
   private static Map<ArchiveGeneration, Long> listedIn(Archive archive, int number) {
     var listed = new LinkedHashMap<ArchiveGeneration, Long>();
@@ -131,7 +132,7 @@ record NewestSegment(
 
   /**
    * Returns true if a folder appears in a listing, but neither its marker nor any of its segments
-   * exists. Such a folder belongs to a deleted archive.
+   * up to {@code lastOrdinal} exists. Such a folder belongs to a deleted archive.
    */
   private static boolean isOnlyListed(
       ArchiveGeneration generation, long lastOrdinal, Archive archive) {

@@ -10,8 +10,8 @@ import java.util.Optional;
  * numbered objects that contain the writes). A standby is a copy of the data that follows the
  * archive. It reads only the archive, so without the notes it would never learn of the commands.
  *
- * <p>A <em>promotion</em> turns a standby into a new cluster, and makes the former cluster stop
- * accepting writes. There are two kinds of notes:
+ * <p>A <em>promotion</em> turns a standby into a new cluster, and normally makes the former cluster
+ * stop accepting writes. There are two kinds of notes:
  *
  * <ul>
  *   <li>{@code erasures/N}: {@code ctl erase} has removed all deleted data from the files of the
@@ -30,7 +30,7 @@ public final class OperatorNotes {
   private final String folder;
 
   /**
-   * The record of one execution of an operator's command.
+   * A note, which normally records that an operator's command has run.
    *
    * @param number the number of the note among the notes of its kind, starting at 1
    * @param segment the number of the newest intact segment at the time when the note was written
@@ -62,10 +62,10 @@ public final class OperatorNotes {
   }
 
   /**
-   * Records that {@code ctl erase} has just run, and then throws if a standby has already been
-   * promoted, because that standby may still have the erased data. The method writes two notes, so
-   * that one remains if the other is lost. With only one note, its loss would go unnoticed, because
-   * a missing last note leaves no gap in the numbers.
+   * Records that {@code ctl erase} has just run, and then throws if the archive shows that a
+   * standby has already been promoted, because that standby may still have the erased data. The
+   * method writes two notes, so that one remains if the other is lost. With only one note, its loss
+   * would go unnoticed, because a missing last note leaves no gap in the numbers.
    *
    * <p>A promotion first writes its own object to the archive, and then reads the notes. This
    * method uses the opposite order: it writes the notes, and then looks for a promotion. As a
@@ -88,9 +88,8 @@ public final class OperatorNotes {
   /**
    * Writes a first note if the archive has no note of this kind yet, even though no command has
    * just run. The node that writes the archive calls this method for erasures. An earlier {@code
-   * ctl erase} may have left no note, for example in version 0.3.0, so readers who find no note
-   * must assume that data may have been erased at any time. The first note stands for all such
-   * earlier erasures.
+   * ctl erase} may have left no note, for example in version 0.3.0, so the absence of a note does
+   * not prove that no data has been erased. The first note stands for all such earlier erasures.
    */
   void addIfNone() {
     if (count() == 0) {

@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  *   <li>For {@code ctl close}, it starts a {@link StopAttempt}, which closes the cluster for writes
  *       so that a standby (a copy of the data that follows the archive) can take over without
  *       losing data. {@code ctl open} reverses this.
- *   <li>During a coordinated shutdown, it starts a {@link ShutdownUpload}. If the whole cluster is
- *       shutting down, that job keeps the nodes running for the last upload.
+ *   <li>During a coordinated shutdown, it normally starts a {@link ShutdownUpload}. If the whole
+ *       cluster is shutting down, that job keeps the nodes running for the last upload.
  * </ul>
  *
  * This class also sends the requests of these jobs to the nodes, and answers such requests on this
@@ -242,9 +242,10 @@ public final class OrderlyStop {
   // The last upload during a shutdown of all nodes.
 
   /**
-   * Adds the tasks for the last upload to this node's coordinated shutdown. Does nothing on a node
-   * without a data directory (the directory in which a node stores its replicas). A node that is
-   * closed for writes does not wait for the upload.
+   * Adds the tasks for the last upload to this node's coordinated shutdown, if {@link
+   * ShutdownPhases} has a phase for that upload. Does nothing on a node without a data directory
+   * (the directory in which a node stores its replicas). A node that is closed for writes does not
+   * wait for the upload.
    *
    * @param ready completes when the node has started. A node that has not started successfully does
    *     not wait for the upload either

@@ -91,7 +91,8 @@ final class OwnershipCheck {
    * The information from the archive, the nodes and the event groups (the Raft groups of the event
    * store) on which the ownership check is based.
    *
-   * @param reports the reports of all nodes that have responded, including this node
+   * @param reports the reports of the responding nodes that use this archive location, including
+   *     this node
    * @param end the result of searching the archive for its newest segment
    * @param lastSeenCatalog the catalog (the archive's table of contents, which is part of each
    *     segment) of the newest segment that any node has seen, if that segment is intact
@@ -126,15 +127,16 @@ final class OwnershipCheck {
    * Collects the evidence: searches the archive for its newest segment, and then queries the event
    * groups. The result fails if the archive has different group ids (case 1 in the class comment).
    *
-   * @param reports the reports of all nodes that have responded, including this node
+   * @param reports the reports of the responding nodes that use this archive location, including
+   *     this node
    */
   CompletableFuture<Evidence> collect(List<ArchiveReport> reports) {
     return compare(NewestSegment.searchFrom(ArchiveReport.newestSeen(reports), archive), reports);
   }
 
   /**
-   * Searches the archive again, and returns up-to-date evidence. The event groups are queried again
-   * only if the newest segment has changed.
+   * Searches the archive again. If the newest segment has changed, this method queries the event
+   * groups again, and returns new evidence. Otherwise, it returns {@code before}.
    */
   CompletableFuture<Evidence> collectAgain(Evidence before) {
     var known = before.end().catalog();
@@ -227,12 +229,13 @@ final class OwnershipCheck {
     } else if (!isOverridden) {
       throw archive.refused(objection.get());
     }
-    // The operator has overridden the check. If a clone has written to the archive, continue from
-    // the last segment that this cluster has seen, so that the next catalog leaves out the clone's
-    // writes. If that segment is gone, keep the archive's current contents, because they may be the
-    // only remaining backup of earlier times. In that case, record a gap, which is a place that no
-    // restore can cross. Always increase the count of overrides. Segment ids are ordered by that
-    // count first, so the next segment counts as the newest even if its number is lower.
+    // The operator has overridden the check. If a clone appears to have written to the archive,
+    // continue from the last segment that this cluster has seen, so that the next catalog leaves
+    // out the clone's writes. If that segment is gone or corrupt, keep the archive's current
+    // contents, because they may be the only remaining backup of earlier times. In that case,
+    // record a gap, which is a place that no restore can cross. Always increase the count of
+    // overrides. Segment ids are ordered by that count first, so the next segment counts as the
+    // newest even if its number is lower.
     var own =
         foreignHistory.isEmpty()
             ? found
@@ -319,11 +322,13 @@ final class OwnershipCheck {
   }
 
   /**
-   * Returns true if the nodes' reports indicate that this cluster wrote the segment {@code end}:
-   * either a running node started the segment's archive generation, or a node has seen a segment of
-   * that generation that is at most {@link #MAX_UNSEEN_SEGMENTS} before {@code end}. Having seen
-   * just any segment of the generation is not enough, because a clone whose disks were copied
-   * earlier in that generation has seen one too.
+   * Returns true if the nodes' reports indicate that this cluster wrote the segment {@code end}.
+   * There are two such cases. In the first, a node reports the segment's archive generation as the
+   * last generation that it has started since its process was launched. In the second, the last
+   * segment that a node has seen belongs to that generation, and is at most {@link
+   * #MAX_UNSEEN_SEGMENTS} segments before {@code end}. Having seen just any segment of the
+   * generation is not enough, because a clone whose disks were copied earlier in that generation
+   * has seen one too.
    */
   private static boolean isKnown(SegmentId end, List<ArchiveReport> reports) {
     return reports.stream()
@@ -356,9 +361,9 @@ final class OwnershipCheck {
   }
 
   /**
-   * Returns an objection if at least half of the nodes that have recorded a segment have since
-   * changed their name or the path of their data directory (case 4 in the class comment).
-   * Individual nodes move during normal operation, but in a cloned cluster all nodes have moved.
+   * Returns an objection if at least half of the responding nodes that have recorded a segment have
+   * since changed their name or the path of their data directory (case 4 in the class comment).
+   * Individual nodes move during normal operation, but cloning a cluster usually moves all nodes.
    */
   private static Optional<String> checkDisksNotMoved(List<ArchiveReport> reports) {
     var moved =

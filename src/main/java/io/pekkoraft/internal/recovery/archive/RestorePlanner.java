@@ -87,8 +87,8 @@ public final class RestorePlanner {
   }
 
   /**
-   * Returns a copy of this planner that notifies {@code listener} when a segment or base backup
-   * that it needs is missing or corrupt.
+   * Returns a copy of this planner that normally notifies {@code listener} when a segment or base
+   * backup that it needs is missing or corrupt.
    */
   public RestorePlanner reportingTo(Consumer<ArchiveDamage> listener) {
     return new RestorePlanner(archive, catalog, damagedEnd, listener);
@@ -96,7 +96,7 @@ public final class RestorePlanner {
 
   /**
    * Checks whether an operator has put back any of the objects that a catalog records as missing,
-   * and returns a copy of the catalog in which these objects are usable again.
+   * and returns a copy of the catalog in which these objects are normally usable again.
    */
   static ArchiveCatalog withRepairedObjects(Archive archive, ArchiveCatalog stored) {
     var inventory = stored.inventory();
@@ -118,8 +118,8 @@ public final class RestorePlanner {
   }
 
   /**
-   * Returns true if the archive's storage location contains at least one segment, even a corrupt
-   * segment. Otherwise, the location may not be an archive at all.
+   * Returns true if at least one segment, even a corrupt segment, was found at the archive's
+   * storage location. Otherwise, the location may not be an archive at all.
    */
   boolean hasSegments() {
     return catalog.isPresent() || damagedEnd.isPresent();
@@ -171,7 +171,8 @@ public final class RestorePlanner {
    * <p>The command first waits until the deletions are archived. It then writes a note to the
    * archive (see {@link OperatorNotes}) with the number of the newest segment. The erased data was
    * therefore deleted in that segment or earlier. If {@code time} falls into a later segment, the
-   * data no longer existed at that time. If the note is missing or corrupt, the result is true.
+   * data no longer existed at that time. If there is no note, or the newest note is corrupt, the
+   * result is true.
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();
@@ -197,9 +198,9 @@ public final class RestorePlanner {
                             "there is no complete base backup from which its newest writes can be"
                                 + " restored"),
                         end.segment()));
-    // The restore includes all writes, and reports the time of `end`. That time is the end of the
-    // last trusted range. If the cluster's clocks have jumped since, the newest writes may be later
-    // than the reported time.
+    // The restore includes all writes, and reports the time of `end`. That time is normally the end
+    // of the last trusted range. If the cluster's clocks have jumped since, the newest writes may
+    // be later than the reported time.
     return new RollForward(this, chain.base(), end);
   }
 
@@ -305,8 +306,8 @@ public final class RestorePlanner {
   /**
    * Returns the number of the first segment from {@code from} to {@code to} whose end position
    * satisfies {@code isReached}, or {@code to} if there is no such segment. The method uses a
-   * binary search. A missing or corrupt segment counts as a match, so that it does not prevent a
-   * restore to an earlier time.
+   * binary search. A segment that is missing or has a corrupt catalog counts as a match, so that it
+   * does not prevent a restore to an earlier time.
    */
   private long firstWhere(Predicate<ArchivePosition> isReached, long from, long to) {
     var low = from;
@@ -409,8 +410,8 @@ public final class RestorePlanner {
    * errors are returned unchanged.
    *
    * <p>If the object has expired during the restore, the result says so. Otherwise, this method
-   * reports the damage to the listener, and the result names the last restorable time before the
-   * damage, if there is one.
+   * reports the damage to the listener, and the result normally names the last restorable time
+   * before the damage, if there is one.
    *
    * @param generation the archive generation that contains the object. A generation is a folder
    *     with the objects that one node wrote in one period, and expires as a whole

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.recovery.archive;
 import java.time.Instant;
 
 /**
- * The point to which an operator wants to restore from the backup archive: a time, an offset, or
- * the newest write. An offset is the position of a write in the order of all writes to the event
- * store. PostgreSQL calls such a point the recovery target. The {@link RestorePlanner} finds the
- * corresponding position in the archive.
+ * The point to which an operator or the application wants to restore from the backup archive: a
+ * time, an offset, or the newest write. An offset is the position of a write in the order of all
+ * writes to the event store. PostgreSQL calls such a point the recovery target. The {@link
+ * RestorePlanner} finds the corresponding position in the archive.
  */
 public sealed interface RestorePoint {
   record Newest() implements RestorePoint {}

@@ -85,14 +85,14 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   ArchiveCut end();
 
   /**
-   * Plans a restore to {@code point}. If the point cannot be restored, the exception explains what
-   * can be restored instead.
+   * Plans a restore to {@code point}. If the point cannot be restored, the exception normally
+   * explains what can be restored instead.
    */
   Selection select(RestorePoint point);
 
   /**
-   * Returns the newest base backup from which {@code goal} can be reached, or empty if there is no
-   * such backup.
+   * Returns a base backup from which {@code goal} can be reached, normally the newest one, or empty
+   * if there is no such backup.
    *
    * @param firstSegment the number of the oldest segment that may be used. Segments are numbered in
    *     ascending order, and a base backup that needs an older segment is excluded

@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
  * Describes and reads the data for a restore from the backup archive: first a base backup (a full
  * backup), and then the segments with the later writes, one after the other, up to a given
  * position. The writes belong to event groups, the Raft groups that store the event store's
- * entities. The {@link RestorePlanner} creates the instance for a restore.
+ * entities. The {@link RestorePlanner} normally creates the instance for a restore.
  *
  * <p>A segment with the right name and checksum could still come from a clone of the cluster. Each
  * segment must therefore continue the running hash that each event group keeps over its numbered
@@ -77,9 +77,9 @@ public final class RollForward {
     } catch (BackupException e) {
       throw planner.ofBase(e, baseEntry);
     }
-    // If the last segment is missing or corrupt, estimate the size from the newest catalog (the
-    // archive's table of contents) instead of failing here. applyNext() reports the damage later,
-    // together with the last time that can be restored.
+    // If the last segment is missing or its catalog (the archive's table of contents) is corrupt,
+    // estimate the size from the newest catalog instead of failing here. applyNext() reports the
+    // damage later, normally together with the last time that can be restored.
     var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
     this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
   }
@@ -167,7 +167,8 @@ public final class RollForward {
 
   /**
    * Passes the base backup to {@code reader}. If the reader finds a missing or corrupt file, the
-   * exception is extended with the last restorable time before this backup, if there is one.
+   * exception is normally extended with the last restorable time before this backup, if there is
+   * one.
    */
   public void readBase(Consumer<BackupDirectory> reader) {
     try {

@@ -113,7 +113,10 @@ final class RunningCluster implements ArchivedCluster {
    */
   private record ReplicaOnNode(Optional<Address> node, Replica report) {}
 
-  /** Handles the archive-related requests that this node receives. The methods must not block. */
+  /**
+   * Handles the archive-related requests that this node receives, except for the requests about its
+   * replicas. The methods must not block.
+   */
   interface Requests {
     /**
      * Returns this node's report, and performs the additional action that the kind of request asks
@@ -236,13 +239,13 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns true if the peer is a leader or follower that has lost no data and has applied its
+   * Returns true if the peer is a leader or follower that reports no data loss and has applied its
    * whole log.
    *
    * <p>If this is true for a majority of a group, the most advanced of these peers has applied
    * every committed batch, because each committed batch is in the log of at least one peer of any
    * majority. Asking only the leader would not be enough: a new leader may not have applied the
-   * last batch yet, and a deposed leader does not have the latest batches.
+   * last batch yet, and a deposed leader may not have the latest batches.
    */
   static boolean hasAppliedItsLog(RaftStatus peer) {
     return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
@@ -323,16 +326,16 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * Returns the last batch that each running event group replica on this node has applied. This
-   * method blocks.
+   * Returns the last batch that each event group replica on this node has applied, provided that
+   * the replica is running as a member of its group. This method blocks.
    */
   List<BatchPosition> ownPositions() {
     return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
   }
 
   /**
-   * Returns true if this node's backlog shows that no write ends in the given range of batches.
-   * This method blocks.
+   * Returns true only if this node's backlog shows that no write ends in the given range of
+   * batches. This method blocks.
    *
    * @param from the archive's table of contents. The range starts after the last batch that it
    *     lists for each group

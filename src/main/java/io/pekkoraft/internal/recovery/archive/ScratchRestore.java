@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * Restores event groups (the Raft groups that store the event store's entities) from a backup or
  * from the archive (the continuous backup) into a temporary directory (a {@link ScratchArea}), and
  * reads them there. The command-line tool, which is the only user of this class, needs this for two
- * purposes: the restore drill, which is a test restore that proves that a backup is usable, and
+ * purposes: the restore drill, which is a test restore that checks whether a backup is usable, and
  * reading a single entity as it was at a given time.
  *
  * <p>The methods block. They throw a {@link BackupException} if the backup or the archive cannot be
@@ -167,8 +167,8 @@ public final class ScratchRestore {
   }
 
   /**
-   * Throws if the archive is a directory that belongs to a different operating system user than the
-   * user of this process.
+   * Throws if the archive is a directory that is found to belong to a different operating system
+   * user than the user of this process.
    *
    * <p>The files and folders in the archive are accessible only to their owner. If a cron job that
    * runs as root stored a drill report, the nodes could not read the report. If that job also
@@ -248,8 +248,8 @@ public final class ScratchRestore {
   }
 
   /**
-   * Returns the error for a restored group whose records cannot be read. The message is stored in
-   * the archive, so it does not include the message of {@code cause}, which may name an entity.
+   * Returns the error for a restored group whose records cannot be read. The message may be stored
+   * in the archive, so it does not include the message of {@code cause}, which may name an entity.
    */
   private static BackupException unreadable(int group, RuntimeException cause) {
     return new BackupException(

@@ -19,9 +19,10 @@ import java.util.stream.Stream;
  * {@link UploadPlanner}.
  *
  * <p>Each event group (a Raft group that stores a share of the event store's entities) commits its
- * writes in numbered batches, and keeps a running hash over them. Each replica retains the batches
- * that have not been archived yet in its <em>backlog</em>. The builder fetches these batches from
- * the backlogs, and checks that they continue the running hashes recorded in the archive.
+ * writes in numbered batches, and keeps a running hash over them. Each replica normally retains the
+ * batches that have not been archived yet in its <em>backlog</em>. The builder fetches these
+ * batches from the backlogs, and checks that they continue the running hashes recorded in the
+ * archive.
  *
  * <p>After an outage, the backlogs can be far larger than a segment. Reading one group after the
  * other would fill the segment with the first group's writes, but a segment must contain the writes

@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  * a snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
  * be missing the commands of those minutes.
  *
- * <p>Each stopping node that has a data directory and accepts writes runs the job. The job finishes
- * immediately if another node with replicas keeps running, as in a rolling restart, or if a group
- * has already lost its majority. Otherwise, all nodes sort the stopping nodes in the same order.
- * The first node asks the archiver (the node that writes the archive) to upload everything, and
- * then lets the other nodes continue their shutdown.
+ * <p>A stopping node that has a data directory and accepts writes normally runs the job. The job
+ * finishes immediately if another node with replicas keeps running, as in a rolling restart, or if
+ * a group has already lost its majority. Otherwise, all nodes sort the stopping nodes in the same
+ * order. The first node asks the archiver (the node that writes the archive) to upload everything,
+ * and then lets the other nodes continue their shutdown.
  *
  * <p>Unlike {@code ctl close}, which prepares a planned failover, the job does not close any node
  * for writes and does not declare a {@link FinalSegment} (the point up to which the archive has
@@ -43,9 +43,9 @@ final class ShutdownUpload implements BackgroundJob {
   private final CompletableFuture<Done> result = new CompletableFuture<>();
 
   /**
-   * The attempt that is in progress, which queries the nodes and possibly requests the upload. It
-   * completes with true if this node may continue its shutdown, or with false if the job must try
-   * again.
+   * The attempt that is in progress. An attempt normally queries the nodes, and may then request
+   * the upload. It completes with true if this node may continue its shutdown, or with false if the
+   * job must try again.
    */
   private Optional<CompletableFuture<Boolean>> round = Optional.empty();
 

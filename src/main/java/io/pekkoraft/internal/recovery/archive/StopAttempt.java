@@ -68,7 +68,9 @@ final class StopAttempt implements BackgroundJob {
   private Optional<BackupException> failure = Optional.empty();
 
   private enum State {
-    /** The job asks all nodes for their status, to find the nodes that take part. */
+    /**
+     * The job asks the nodes that hold replicas for their status, to find the nodes that take part.
+     */
     SURVEYING,
     /**
      * The job asks the archiver to upload all data so far, while the cluster still accepts writes.
@@ -77,8 +79,8 @@ final class StopAttempt implements BackgroundJob {
     CATCHING_UP,
     CLOSING,
     /**
-     * The job waits until the event groups (the Raft groups that store the event store's entities)
-     * have committed the writes that they accepted before the nodes were closed.
+     * The job waits for the event groups (the Raft groups that store the event store's entities) to
+     * commit the writes that they accepted before the nodes were closed.
      */
     DRAINING,
     ARCHIVING,
@@ -161,9 +163,10 @@ final class StopAttempt implements BackgroundJob {
   }
 
   /**
-   * Checks again that the closed nodes hold a majority of each group, because replicas may have
-   * moved since the nodes were first queried. From now on, the peers on closed nodes send messages
-   * only to each other, so a replica can no longer move to a node that has not been closed.
+   * Checks again that the closed nodes hold a majority of each Raft group of the event store and of
+   * {@code ClusterRaft}, because replicas may have moved since the nodes were first queried. From
+   * now on, the peers of these groups that run on closed nodes send messages only to each other, so
+   * a replica can no longer move to a node that has not been closed.
    */
   private State onClosed(List<Report> closed) {
     if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {
@@ -211,9 +214,9 @@ final class StopAttempt implements BackgroundJob {
 
   /**
    * Records in the archive that the failed attempt is canceled, so that the nodes accept writes
-   * again. If a node was already closed before this attempt, the method cancels nothing and returns
-   * false, because canceling would also undo that earlier closing. The method also returns false if
-   * the archive is unreachable. In both cases, nodes may stay closed.
+   * again. If a participating node was already closed before this attempt, the method cancels
+   * nothing and returns false, because canceling would also undo that earlier closing. The method
+   * also returns false if the archive is unreachable. In both cases, nodes may stay closed.
    */
   private boolean reopens(CloseAttempt failed) {
     if (participants.stream().anyMatch(it -> it.refusal().isPresent())) {

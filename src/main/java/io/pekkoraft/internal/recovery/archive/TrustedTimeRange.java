@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A part of the backup archive during which the clocks did not jump, so that each time from {@code
- * first} to {@code last}, inclusive, identifies a position in the archive. {@link TrustedTimes}
- * records these ranges, and decides which parts of them a restore may rely on. Invariant: {@code
- * first.millis() <= last.millis()}.
+ * A part of the backup archive for which the cluster's clock readings are regarded as reliable, so
+ * that each time from {@code first} to {@code last}, inclusive, identifies a position in the
+ * archive. {@link TrustedTimes} records these ranges, and decides which parts of them a restore may
+ * rely on. Invariant: {@code first.millis() <= last.millis()}.
  */
 record TrustedTimeRange(ArchivePosition first, ArchivePosition last) {
   long lengthMillis() {

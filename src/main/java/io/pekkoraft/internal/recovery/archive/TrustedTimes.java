@@ -156,8 +156,8 @@ record TrustedTimes(
     final RoundTimes round;
 
     /**
-     * The period that the clock has found to be wrong, unless that period was already handled for
-     * an earlier segment.
+     * The period that the clock has found to be wrong, unless an earlier segment has already
+     * recorded that period in {@link TrustedTimes#revoked}.
      */
     final Optional<ClusterClock.RevokedRange> newlyRevoked;
 
@@ -318,11 +318,12 @@ record TrustedTimes(
   /**
    * Adds the range {@code next} to the accepted ranges, unless its times are probably wrong.
    *
-   * <p>If {@code next} starts before the accepted ranges end, the time has stepped back, so the
-   * clock was wrong either before or after the step. The accepted ranges that end after the start
-   * of {@code next} are called <em>contradicted</em>. If all contradicted ranges also start after
-   * the start of {@code next}, then {@code next} replaces them once it has lasted longer than they
-   * did together. If {@code next} does not replace them but has lasted at least 15 minutes, it is
+   * <p>If {@code next} starts more than the clock skew before the last accepted range ends, the
+   * time has stepped back, so the clock was wrong either before or after the step. The accepted
+   * ranges that end more than the skew after the start of {@code next} are called
+   * <em>contradicted</em>. If all contradicted ranges also start more than the skew after the start
+   * of {@code next}, then {@code next} replaces them once it has lasted longer than they did
+   * together. If {@code next} does not replace them but has lasted at least 15 minutes, it is
    * accepted in addition to them. Without the 15-minute rule, the correct times that follow a month
    * with a wrong clock would not be accepted for another month.
    *

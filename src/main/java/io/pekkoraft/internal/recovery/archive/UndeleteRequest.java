@@ -44,7 +44,9 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
   /**
    * Writes the entity back to the event store. The result fails with a {@link SequenceConflict} if
    * the entity exists. Unless {@code force} is set, it also fails if the write would undo the
-   * replacement of a payload, or if a projection would receive the entity without its first events.
+   * replacement of a payload. Without {@code force}, the request is normally also rejected if a
+   * projection would receive the entity without its first events; see {@link
+   * #requireAllEventsForProjections}.
    */
   public CompletionStage<Result> apply(EventClient client) {
     var id = content.persistenceId();

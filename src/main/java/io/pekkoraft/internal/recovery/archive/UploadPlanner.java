@@ -60,8 +60,8 @@ final class UploadPlanner {
   private int missingRounds;
 
   /**
-   * The monotonic time of the first round that failed to find a batch. Valid only while {@code
-   * missingRounds > 0}.
+   * The monotonic time of the first round that failed to find a batch since the archive last
+   * advanced. Valid only while {@code missingRounds > 0}.
    */
   private long missingSinceNanos;
 

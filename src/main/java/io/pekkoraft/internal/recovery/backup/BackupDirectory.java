@@ -367,8 +367,8 @@ public final class BackupDirectory {
    *
    * @param restoredAt the log index to record in the copy as the point of the restore. It warns the
    *     state machine that the original group may have applied further commands after the backup
-   *     was taken, which are now lost. Empty if no warning is needed, because the backup is known
-   *     to include every command of the original group
+   *     was taken, which are now lost. An empty value means that no warning is needed, because the
+   *     backup is known to include every command of the original group
    */
   void copyAsRestored(String file, Optional<LogIndex> restoredAt, OutputStream out) {
     Reader<byte[]> copyAll =

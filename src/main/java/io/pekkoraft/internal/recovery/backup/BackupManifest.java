@@ -46,12 +46,12 @@ import java.util.stream.Stream;
  *     at which the last snapshot had been copied, so that no snapshot includes a later command
  * @param checkpoints one entry for each event group; empty if the backup does not contain the event
  *     store
- * @param replicas the number of replicas of each event group and machine group; 0 if the node ran
- *     only plain groups, and in a snapshot set
+ * @param replicas the number of replicas that each event group and machine group should have; 0 if
+ *     the node ran only plain groups, and in a snapshot set
  * @param cluster whether the event groups and machine groups ran on Pekko Cluster; false in a
  *     snapshot set
  * @param missingMachineGroups the machine groups that exist but have no snapshot in this backup,
- *     which is tolerated only in the archive. A restore takes their snapshots from older backups.
+ *     which is tolerated only in the archive. A restore looks for their snapshots in older backups.
  *     The list contains the groups from which no snapshot could be obtained. It also repeats the
  *     groups in {@code unchangedMachineGroups}, because a restore regards a group as deleted if it
  *     is neither in this list nor in {@code machineGroups}

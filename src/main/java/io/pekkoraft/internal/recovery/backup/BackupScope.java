@@ -4,10 +4,10 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import java.util.Optional;
 
 /**
- * The Raft groups whose replicas the library assigns to the cluster's nodes: the machine groups,
- * which run the application's state machines through {@code ClusterRaft}, and the event groups,
- * which store the event store's entities. A backup covers these groups regardless of which node
- * takes the backup.
+ * The part of a backup that consists of the Raft groups whose replicas the library assigns to the
+ * cluster's nodes. These are the machine groups, which run the application's state machines through
+ * {@code ClusterRaft}, and the event groups, which store the event store's entities. A backup
+ * covers these groups regardless of which node takes the backup.
  *
  * @param eventGroups empty if the cluster does not use the replicated journal
  */

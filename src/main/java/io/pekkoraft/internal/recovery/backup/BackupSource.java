@@ -125,8 +125,8 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Returns true if this node runs any plain groups, which are groups that belong neither to the
-   * event store nor to {@code ClusterRaft}.
+   * Returns true if this node has a peer of any plain group, which is a group that belongs neither
+   * to the event store nor to {@code ClusterRaft}.
    */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
     return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));
@@ -234,8 +234,9 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Retries an attempt until it succeeds, and returns its result. Throws the last failure if {@link
-   * ConsistentCut#PATIENCE} passes or the backup is canceled. This method blocks.
+   * Retries an attempt until it succeeds, and returns its result. No retry starts after {@link
+   * ConsistentCut#PATIENCE} has passed or the backup has been canceled. If no attempt succeeds,
+   * this method throws the last failure. This method blocks.
    */
   private <T> T patiently(Supplier<CompletableFuture<T>> attempt) {
     return CompletionStages.await(

@@ -164,8 +164,8 @@ final class BackupStream extends InputStream {
   /**
    * Restarts the backup after a failed read. A backup reads the checkpoint of each Raft group of
    * the event store from the group's leader, so the likely cause is that a leader has crashed or
-   * has corrupt data. In that case the group elects another leader, from which the next attempt
-   * reads.
+   * has corrupt data. In that case the group normally elects another leader, from which the next
+   * attempt reads.
    */
   private BackupFrame restart() {
     source.close();

@@ -54,8 +54,8 @@ final class EventGroupFiles implements AutoCloseable {
   }
 
   /**
-   * Makes one attempt to take a checkpoint of each event group and to find a consistent cut. If the
-   * attempt fails, the result fails with an {@link IllegalStateException} that gives the reason.
+   * Makes one attempt to take a checkpoint of each event group and to find a consistent cut. A
+   * failed attempt ends with an {@link IllegalStateException} that gives the reason.
    */
   static CompletableFuture<EventGroupFiles> attempt(EventGroups data, SystemClock clock) {
     return ConsistentCut.leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock));
@@ -111,7 +111,7 @@ final class EventGroupFiles implements AutoCloseable {
   /**
    * Wraps the reader of a file, so that its errors name the group, and so that reading periodically
    * renews the leases on all checkpoints. Without the renewal, the checkpoints of the groups that
-   * are read later would be deleted.
+   * are read later could be deleted before their turn.
    */
   private Supplier<CompletableFuture<Bytes>> reading(
       int group, Supplier<CompletableFuture<Bytes>> next) {
@@ -171,9 +171,9 @@ final class EventGroupFiles implements AutoCloseable {
   }
 
   /**
-   * Reads a file of a checkpoint, and verifies it against the checksum that the replica recorded
-   * when it wrote the file. Without this check, a file that has become corrupt on the replica's
-   * disk would be stored in the backup unnoticed.
+   * Reads a file of a checkpoint, and verifies it against the checksum that was recorded when the
+   * file was written. Without this check, a file that has become corrupt on the replica's disk
+   * could be stored in the backup unnoticed.
    */
   static final class CheckedFile {
 

@@ -156,9 +156,9 @@ public final class MachineSnapshots {
 
   /**
    * Returns the names of the machine groups that accept requests, and may therefore have data. A
-   * new group is omitted until it has all its replicas. The names come from this node's copy of the
-   * placement table, which records the groups and the nodes of their replicas. That copy may be out
-   * of date.
+   * new group is normally omitted until it has all its replicas. The names come from this node's
+   * copy of the placement table, which records the groups and the nodes of their replicas. That
+   * copy may be out of date.
    */
   public List<String> groups() {
     return placement.machines().serving();
@@ -226,8 +226,8 @@ public final class MachineSnapshots {
   }
 
   /**
-   * Returns the same list as {@link #groups}, but reads it from the placement group (the Raft group
-   * that replicates the placement table) if that group has a quorum.
+   * Works like {@link #groups}, but in a cluster reads the list from the placement group (the Raft
+   * group that replicates the placement table) if that group has a quorum.
    */
   public CompletableFuture<List<String>> groupsNow() {
     return placement.machines().servingNow().toCompletableFuture();

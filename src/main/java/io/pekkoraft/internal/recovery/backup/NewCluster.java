@@ -44,8 +44,8 @@ import java.util.UUID;
  * @param format the format version of the restored data
  * @param directories the data directories, ordered by their numbers in the placement table
  * @param groups all groups including the placement group, keyed by name
- * @param hasFinalSnapshots true if the snapshots from which the machine groups start include every
- *     command of the former cluster
+ * @param hasFinalSnapshots true only if the snapshots from which the machine groups start include
+ *     every command of the former cluster
  */
 public record NewCluster(
     String id,
@@ -204,7 +204,7 @@ public record NewCluster(
    * promotion without data loss. The flag matters to the state machine of the library's distributed
    * locks, for example. Without the flag, the former cluster may have granted a lock after the
    * snapshot was taken. The restored state machine does not know the holder of such a lock, and has
-   * to wait until the lock has certainly expired. With the flag, it does not have to wait.
+   * to wait until the lock has certainly expired. With the flag, the promotion causes no such wait.
    *
    * <p>The flag is not set if the data has format version 8, that of release 0.3.0. Some nodes of
    * such a standby may still run that release and would ignore the flag, so the replicas of a group
@@ -216,10 +216,11 @@ public record NewCluster(
   }
 
   /**
-   * Returns true if the snapshot of {@code group} includes every command of that group in the
-   * former cluster. This is never true for a plain group. Before a planned promotion, {@code ctl
-   * close} makes the former cluster reject writes, but its plain groups continue to accept
-   * commands.
+   * Returns true if {@code group} is a machine group and {@link #hasFinalSnapshots} is set. The
+   * group's snapshot is then <em>final</em>, which means that it includes every command of that
+   * group in the former cluster. The snapshot of a plain group never counts as final. Before a
+   * planned promotion, {@code ctl close} makes the former cluster reject writes, but its plain
+   * groups continue to accept commands.
    */
   boolean hasFinalSnapshotOf(Group group) {
     return hasFinalSnapshots && group.kind() == Kind.MACHINE;

@@ -10,8 +10,8 @@ import java.util.Optional;
 
 /**
  * A small checksummed file that stores one value as JSON, such as the description of the last
- * backup. The file is in a node's data directory (the setting {@code pekko-raft.data-dir}). The
- * methods perform blocking I/O.
+ * backup. The file is normally in a node's data directory (the setting {@code
+ * pekko-raft.data-dir}). The methods perform blocking I/O.
  */
 public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
   public static <T> NodeFile<T> in(String dataDirectory, String name, Class<T> type) {

@@ -29,7 +29,8 @@ public final class RestorePlan {
    * in {@code target}.
    *
    * @param nodes the number of data directories of the new cluster
-   * @throws BackupException if the options are invalid or do not suit the backup
+   * @throws BackupException if the options do not suit the backup, or the resulting layout is
+   *     invalid
    */
   public static NewCluster.Shape shapeOf(BackupDirectory backup, RestoreTarget target, int nodes) {
     var manifest = backup.manifest();

@@ -47,10 +47,10 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
    *
    * @param now the time from which the first term and index are derived. It must be the same for
    *     all founding members of the group
-   * @param isFinal true if the snapshot includes every command of the former group. If false, the
-   *     snapshot also records the index at which the restored group begins. The presence of that
-   *     index tells the state machine that commands of the former group, such as the grant of a
-   *     lock, may have been lost
+   * @param isFinal true only if the snapshot includes every command of the former group. If false,
+   *     the snapshot also records the index at which the restored group begins. That index tells
+   *     the state machine that commands of the former group, such as the grant of a lock, may have
+   *     been lost
    */
   void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {

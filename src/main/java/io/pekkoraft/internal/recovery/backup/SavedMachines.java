@@ -22,7 +22,7 @@ import java.util.function.BiPredicate;
  * first, until every group has a snapshot. The first backup that is offered determines which groups
  * existed. An older backup is used only for a group whose snapshot is missing or corrupt in the
  * newer backups. For example, if group A had no leader when the newest backup was taken, A is
- * restored from the previous backup, and the other groups from the newest.
+ * normally restored from the previous backup, and the other groups from the newest.
  *
  * <p>If a group has not changed, a backup in the archive may refer to the snapshot in an earlier
  * backup instead of containing a copy. This class follows such references. It is not thread-safe.
@@ -108,7 +108,7 @@ public final class SavedMachines {
   /**
    * Looks up the snapshot at {@code location}, which is either in the offered backup or in an
    * earlier backup to which it refers. Returns empty if the backup that should contain the snapshot
-   * is incomplete or corrupt.
+   * is found to be incomplete or corrupt when it is opened.
    */
   private static Optional<Saved> find(BackupDirectory offered, Location location, Instant time) {
     try {

@@ -45,8 +45,8 @@ import java.util.function.Supplier;
 public final class StagedGroups implements AutoCloseable {
 
   /**
-   * The suffix of a database's directory name while the database is incomplete, because it is being
-   * filled or deleted.
+   * The suffix of a database's directory name while the database is incomplete, because {@link
+   * #fill} is filling it or {@link #discard} is deleting it.
    */
   private static final String UNFINISHED = ".unfinished";
 
@@ -69,8 +69,8 @@ public final class StagedGroups implements AutoCloseable {
 
   /**
    * Passes all keys of one group of a backup to {@code pages}, like {@link #readPages(int,
-   * Consumer)}. The group is temporarily restored into {@code scratch}, where it occupies {@link
-   * BackupDirectory#bytesOfGroup} bytes.
+   * Consumer)}. The group is temporarily restored into {@code scratch}, where it occupies about
+   * {@link BackupDirectory#bytesOfGroup} bytes.
    */
   public static void readPages(
       BackupDirectory backup,
@@ -310,9 +310,10 @@ public final class StagedGroups implements AutoCloseable {
 
   /**
    * Returns the offset above which the restored cluster must start, so that it does not reuse
-   * offsets of the former cluster. An offset is a position in the order of all writes to the event
-   * store. The former cluster is the cluster from which the backup was taken, and it may have kept
-   * writing until {@code nowMicros}.
+   * offsets of the former cluster. The result takes only the groups that are staged here into
+   * account. An offset is a position in the order of all writes to the event store. The former
+   * cluster is the cluster from which the backup was taken, and it may have kept writing until
+   * {@code nowMicros}.
    *
    * <p>Offsets are derived from the clock. Normally, new offsets are therefore higher than those of
    * the writes that followed the backup, and the result only needs to be at least as high as the

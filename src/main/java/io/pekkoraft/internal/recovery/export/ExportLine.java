@@ -53,8 +53,8 @@ public sealed interface ExportLine {
    *
    * <p>An <em>incremental export</em> contains only the writes after a given offset, which is
    * normally the value of {@code next} in the previous export. It omits the events above its own
-   * {@code next}, so that no event appears in two incremental exports. An export that is not
-   * incremental includes those events.
+   * {@code next}, so that they are not repeated in the incremental export that continues from
+   * there. An export that is not incremental includes those events.
    *
    * @param offset the offset of the last write in the backup
    * @param next the offset after which the next incremental export continues. It is chosen before
@@ -77,7 +77,7 @@ public sealed interface ExportLine {
    * A range of offsets, above {@code after} and up to {@code to}, in which the slices {@code
    * minSlice} to {@code maxSlice} have no writes. Earlier writes may have had such offsets, but
    * were discarded, for example by a restore from a backup. A reader that has stored such an offset
-   * has seen writes that no longer exist, so no query may resume from it.
+   * may have seen writes that no longer exist, so no query may resume from it.
    */
   record Gap(
       @JsonFormat(shape = STRING) long after,
@@ -113,11 +113,11 @@ public sealed interface ExportLine {
    * keeps for each entity; see {@link io.pekkoraft.internal.store.schema.EntityHead}.
    *
    * @param deletedTo the sequence number up to which the events are deleted
-   * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
-   *     no such deletion or the sequence numbers have been reset since. Such a deletion uses up one
-   *     sequence number, as an event would
-   * @param deleted true if the whole entity, including any durable state, has been deleted, and has
-   *     not been written since
+   * @param erasedAt normally the sequence number of the last deletion of the whole entity, or 0 if
+   *     there was no such deletion or the sequence numbers have been reset since. Such a deletion
+   *     uses up one sequence number, as an event would
+   * @param deleted normally true if the whole entity, including any durable state, has been
+   *     deleted, and has not been written since
    * @param offset the offset at which the query for persistence ids lists this id, or 0 if the id
    *     is not listed
    */
@@ -244,14 +244,15 @@ public sealed interface ExportLine {
    * number of instances changes, an instance takes over slices that other instances have already
    * processed in part.
    *
-   * @param sources the tags or slice ranges that the instance reads
+   * @param sources the queries that the instance reads, as far as the event store has recorded
+   *     them. An example is the query for a tag or for a slice range
    * @param shares the slice ranges that the instance owns, which means that it records how far they
    *     are processed. The instance keeps a range that it has stopped reading until another
    *     instance takes that range over. Each range has an offset up to which it counts as
-   *     processed, or 0. The value is empty if the instance owns exactly the slice ranges in {@code
-   *     sources}, and all these offsets are 0
-   * @param retired true if it has been declared, for example with {@code ctl retire}, that the
-   *     instance no longer runs
+   *     processed, or 0. The value is normally empty if the instance owns exactly the slice ranges
+   *     in {@code sources}, and all these offsets are 0
+   * @param retired true if the instance is marked as no longer running, for example by {@code ctl
+   *     retire}
    */
   record Instance(
       String key,
@@ -265,9 +266,9 @@ public sealed interface ExportLine {
   /**
    * The metadata of a view, which is a read model that a projection stores in the event store.
    *
-   * @param backfilling true if the existing rows are still being reindexed, so that some rows have
-   *     the entries of an earlier set of indexes. The export does not record how far the reindexing
-   *     has come, so the reindexing starts again at the first row after an import
+   * @param backfilling true if the existing rows are still being reindexed, so that some rows may
+   *     have the entries of an earlier set of indexes. The export does not record how far the
+   *     reindexing has come, so the reindexing starts again at the first row after an import
    * @param tables the tables of the view, or empty if the view has only an unnamed table with text
    *     keys
    */
@@ -299,7 +300,9 @@ public sealed interface ExportLine {
   }
 
   /**
-   * The newest release of the application that has written to a view.
+   * The release of the application that is recorded as the newest for a view. Of the releases that
+   * have started the view's projection, this is normally the one that declares the highest version
+   * of the view.
    *
    * @param version the version that the application has declared for the view
    * @param shape a hash of the fields of the view's rows
@@ -316,8 +319,8 @@ public sealed interface ExportLine {
    * @param key the key of the row. In JSON, a simple key is a string, and a compound key is the
    *     list of its parts
    * @param origin the index keys and the hash of the payload that the row had when it was exported.
-   *     An import uses the keys only if the payload has not been edited since. An export includes
-   *     this field if the view has indexes
+   *     An import uses the keys only if the payload still has that hash. An export includes this
+   *     field if the view has indexes
    * @param indexKeys the index keys in an export that Pekko Raft 0.2.0 wrote. Such an export has
    *     this field instead of {@code origin}
    */

@@ -37,9 +37,9 @@ import java.util.stream.Stream;
  * <em>incremental</em> export contains only the writes after a given offset. A <em>full</em> export
  * is neither incremental nor filtered by {@link Namespace}, persistence id prefix or tag.
  *
- * <p>The header comes first, followed by the selected entities with their events, snapshots and
- * durable states. A full export continues with the projections, the deletion markers and the
- * refused offsets. The last line states the number of lines between the header and itself.
+ * <p>The header comes first, followed by the selected entities, events, snapshots and durable
+ * states. A full export continues with the projections, the deletion markers and the refused
+ * offsets. The last line states the number of lines between the header and itself.
  *
  * <p>A deletion marker lets a projection detect that it has missed deleted events. A refused offset
  * is a single offset from which a query has tried to resume without success, for example because a

@@ -24,8 +24,8 @@ public final class Exporter {
    * @param next the offset from which the next incremental export continues; see {@link
    *     ExportOffset}
    * @param groups the read handles of all event groups, in the order of the group numbers
-   * @param progress is called with the fraction of the entities that has been exported, from 0 to
-   *     1. It may throw to cancel the export
+   * @param progress is called with the estimated fraction of the entities that has been exported,
+   *     from 0 to 1. It may throw to cancel the export
    */
   public static void write(
       Selection selection,

@@ -29,8 +29,8 @@ public record RowOrigin(String sha256, List<Bytes> indexKeys) {
   }
 
   /**
-   * Returns the exported index keys, or empty if {@code payload} differs from the payload that was
-   * exported.
+   * Returns the exported index keys, or empty if the bytes of {@code payload} differ from those of
+   * the payload that was exported.
    */
   public Optional<List<Bytes>> indexKeysOf(Payload payload) {
     return Optional.of(indexKeys).filter(keys -> payload.sha256().equals(sha256));

@@ -17,9 +17,8 @@ import java.util.SortedMap;
  * backup), either in a directory or in an S3 bucket. Each object is written as a whole and becomes
  * visible only when it is complete. The parts of a name are separated by {@code /}.
  *
- * <p>Implementations are thread-safe. The methods block, and throw a {@link BackupException} with
- * the reason {@code FAILED} if the location cannot be accessed. {@code toString} returns the
- * location.
+ * <p>Implementations are thread-safe. The methods block, and report a failure by throwing a {@link
+ * BackupException} with the reason {@code FAILED}. {@code toString} returns the location.
  */
 public interface ObjectStore extends AutoCloseable {
   /**

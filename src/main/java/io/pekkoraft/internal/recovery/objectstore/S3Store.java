@@ -41,9 +41,9 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  */
 final class S3Store implements ObjectStore {
   /**
-   * The initial size of a part of a multipart upload. S3 allows at most 10,000 parts, so the part
-   * size grows by this amount after every 1,000 parts. An object can therefore have up to about 430
-   * GiB.
+   * The initial target size of a part of a multipart upload. S3 allows at most 10,000 parts, so the
+   * part size grows by this amount after every 1,000 parts. An object can therefore have up to
+   * about 430 GiB.
    */
   private static final int PART_BYTES = 8 << 20;
 
@@ -221,7 +221,7 @@ final class S3Store implements ObjectStore {
         try {
           client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(uploadId));
         } catch (SdkException | UncheckedIOException | IllegalStateException ignored) {
-          // Ignore the failure. The uploaded parts never become a visible object, and a lifecycle
+          // Ignore the failure. The parts of an unfinished upload stay invisible, and a lifecycle
           // rule of the bucket can delete them.
         }
         uploadId = null;

@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  * directories: it checks all directories before it changes any, and publishes no directory until
  * all are prepared.
  *
- * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
- * for each other, so no pause is needed between rounds.
+ * <p>The standbys perform their steps concurrently, in rounds. They wait only for each other, so no
+ * pause is needed between rounds.
  *
  * <p>The standbys share their plan (the description of what they restore) and the ids that are
  * generated for the new cluster and its Raft groups through a {@link StandbyCoordination}. The
@@ -122,7 +122,8 @@ public final class LocalRestore implements BackgroundJob {
    *     executor needs one thread for each directory
    * @throws BackupException if the source cannot restore the requested point, if a directory
    *     contains other data, if the options in {@code target} cannot work (such as more replicas
-   *     than directories), or if this machine's clock is behind the time of the data
+   *     than directories), or if the restore includes snapshots of an application's state machines
+   *     and this machine's clock is too far behind the time of the data
    */
   public LocalRestore(
       Supplier<RestoreSource> sources,
@@ -137,8 +138,9 @@ public final class LocalRestore implements BackgroundJob {
     var source = sources.get();
     source.refresh();
     this.selection = source.select(point);
-    // Keep data for resuming only when restoring from an archive, because the API promises that a
-    // failed restore of a single backup leaves nothing behind.
+    // If the restore fails before publishing begins, keep the data for resuming only if the source
+    // is an archive, because the API promises that a failed restore of a single backup leaves
+    // nothing behind.
     this.keepsDataAfterFailure = !(source instanceof SingleBackup);
     var shape = RestorePlan.shapeOf(selection.base(), target, paths.size());
     var state = selection.state();
@@ -292,11 +294,11 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * Creates the standbys, each of which locks its directory. If locking fails, another process may
-   * be using the directories, and that process's files must not be deleted. After such a failure,
-   * this method therefore cleans up only the directories that it has locked. It cleans up nothing
-   * if a plan is already stored, because the directories may then contain the work of another
-   * attempt.
+   * Creates the standbys, each of which locks its directory unless it is already published. If
+   * locking fails, another process may be using the directories, and that process's files must not
+   * be deleted. After such a failure, this method therefore cleans up only the directories that it
+   * has locked. It cleans up nothing if a plan is already stored, because the directories may then
+   * contain the work of another attempt.
    */
   private void lockDirectories() {
     var own =
@@ -470,7 +472,7 @@ public final class LocalRestore implements BackgroundJob {
 
   /**
    * Closes the standbys and releases their directories. If the restore has not finished, the effect
-   * is the same as a crash, and repeating the command resumes the restore.
+   * is the same as a crash, and repeating the command normally resumes the restore.
    */
   @Override
   public void close() {

@@ -51,15 +51,15 @@ import java.util.stream.IntStream;
  * decision becomes <em>void</em> if the former cluster is reopened for writes, for example with
  * {@code ctl open --force}. The reopening is recorded only in the archive, and not in the decision.
  * A repeated command therefore checks the archive before it reports an earlier decision, and fails
- * if the decision is void, even with {@code --force}.
+ * if the archive shows that the decision is void, even with {@code --force}.
  *
  * <p>The command is a state machine with the states in {@link State}, and {@link #transition} lists
  * all transitions. It stores nothing on its own machine. If it is interrupted, the next command
  * starts in the first state and finds the objects that the earlier command has written.
  *
- * <p>The methods block. They throw an {@link IllegalStateException} if the archive belongs to
- * another cluster, and a {@link BackupException} for other failures. An instance can be used only
- * once.
+ * <p>The methods block. They throw an {@link IllegalStateException} if they find that the archive
+ * belongs to another cluster, and a {@link BackupException} for other failures. An instance can be
+ * used only once.
  */
 public final class Promotion {
   /**
@@ -93,7 +93,8 @@ public final class Promotion {
 
   /**
    * The highest event store offset (position in the order of all writes) that this command has seen
-   * in the archive. The new cluster assigns only higher offsets.
+   * in the archive. If this command makes the decision, the new cluster assigns only higher
+   * offsets.
    */
   private long archivedOffset;
 
@@ -123,8 +124,8 @@ public final class Promotion {
   private Choice choice;
 
   /**
-   * The stored decision, which may come from another command. The field is set before the state
-   * {@code REPEATING} or {@code PROMOTED} is entered.
+   * The decision, which may come from another command. The field is set before the state {@code
+   * REPEATING} or {@code PROMOTED} is entered.
    */
   private StandbyCoordination.Decision decision;
 
@@ -141,9 +142,9 @@ public final class Promotion {
      */
     CHECKING,
     /**
-     * Makes the former cluster reject writes. That cluster keeps rejecting them until an operator
-     * runs {@code ctl open --force}. With {@code --force}, the promotion continues even if this
-     * fencing fails.
+     * Makes the former cluster reject writes. That cluster normally keeps rejecting them until an
+     * operator runs {@code ctl open --force}. With {@code --force}, the promotion continues even if
+     * this fencing fails.
      */
     FENCING,
     /**
@@ -162,8 +163,8 @@ public final class Promotion {
     DECIDING,
     /**
      * Checks that the decision of another command has not become void. With {@code --force}, this
-     * state also fences the former cluster if the archive does not confirm that the other command
-     * has done so.
+     * state also tries to fence the former cluster if the archive does not confirm that the other
+     * command has done so.
      */
     REPEATING,
     PROMOTED
@@ -423,8 +424,9 @@ public final class Promotion {
 
   /**
    * Completes a command with {@code --force} that has found an earlier decision, if the archive
-   * does not confirm that the former cluster is shut out. Tries to fence the former cluster again,
-   * because the archive may have become writable since the earlier command.
+   * does not confirm that the former cluster has been shut out ever since that decision. Tries to
+   * fence the former cluster again, because the archive may have become writable since the earlier
+   * command.
    *
    * <p>A decision that lists no possible data loss promises that no write is lost. That is true
    * only while the former cluster is shut out, so the nodes normally carry out such a decision only
@@ -489,10 +491,11 @@ public final class Promotion {
    * Returns the final segment of the closed former cluster. If there is no valid final segment,
    * adds the reason to {@code losses} and returns empty.
    *
-   * <p>Once this command has fenced the cluster at a final segment, this method returns that
-   * segment even if the archive has since marked it as invalid. The mark can come from a {@code ctl
-   * open} that was too late to prevent the fencing. No write can follow the segment in that case,
-   * because each node of the former cluster finds the fencing object and keeps rejecting writes.
+   * <p>Once this command has fenced the cluster at a final segment, this method normally returns
+   * that segment even if the archive has since marked it as invalid. The mark can come from a
+   * {@code ctl open} that was too late to prevent the fencing. No write can follow the segment in
+   * that case, because each node of the former cluster finds the fencing object and keeps rejecting
+   * writes.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {

@@ -46,10 +46,10 @@ import org.jspecify.annotations.Nullable;
  * stores a <em>decision</em>, which specifies the cut, the Raft groups of the new cluster, and the
  * data directories that hold their peers.
  *
- * <p>The promotion also <em>shuts out</em> the former cluster, by writing an object to the archive
- * that makes that cluster reject writes. An operator can later <em>reopen</em> the former cluster
- * for writes, for example with {@code ctl open --force}. The promotion is then void, because only
- * one of the two clusters may accept writes.
+ * <p>The promotion normally also <em>shuts out</em> the former cluster, by writing an object to the
+ * archive that makes that cluster reject writes. An operator can later <em>reopen</em> the former
+ * cluster for writes, for example with {@code ctl open --force}. The promotion is then void,
+ * because only one of the two clusters may accept writes.
  *
  * <p>The job has three phases. First, it agrees with the other nodes, through the {@link
  * StandbyCoordination}, on the event groups (the Raft groups that store the entities) that this
@@ -113,7 +113,7 @@ public final class Standby implements BackgroundJob {
    * archive. That command removes deleted data from the cluster's files, and this node must remove
    * the data from its own files too. The value is the number of the segment that was the newest
    * when the command ran, or {@code Long.MAX_VALUE} if that number is unknown. If the archive shows
-   * no run, the former cluster records one as a precaution; see {@link OperatorNotes}.
+   * no run, the former cluster normally records one as a precaution; see {@link OperatorNotes}.
    */
   private Optional<Long> erasure = Optional.empty();
 
@@ -316,9 +316,9 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Returns true if the directory is finished, or if all its files have been written and only have
-   * to be moved into place. In a {@link LocalRestore}, the next steps do that without reading the
-   * archive or backup.
+   * Returns true if the directory is finished, or if its data has been written and only has to be
+   * moved into place. In a {@link LocalRestore}, the next steps do that without reading the archive
+   * or backup.
    */
   boolean isPrepared() {
     return directory.isFinished() || directory.isPrepared();
@@ -366,9 +366,9 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Throws if the finished directory was restored with other options or from another source. The
-   * command must not report success for a directory that contains different data than the operator
-   * has requested.
+   * Throws if the finished directory is known to have been restored with other options or from
+   * another source. The command must not report success for a directory that contains different
+   * data than the operator has requested.
    */
   private void requireSameCommand(Optional<StandbyDirectory.Restored> restored) {
     if (restored.isPresent()) {
@@ -408,8 +408,8 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Returns true if the archive can replace this node's data. If it cannot, a corrupt copy must be
-   * kept, because it may be the last copy and most of it is still intact.
+   * Returns true if the archive appears to be able to replace this node's data. Otherwise, a
+   * corrupt copy must be kept, because it may be the last copy and most of it is still intact.
    */
   private boolean canLoadAgain() {
     try {
@@ -587,9 +587,9 @@ public final class Standby implements BackgroundJob {
    * duplicated (for example from a disk snapshot), and the job on the duplicate has already claimed
    * the Raft peers that the decision assigns to the directory.
    *
-   * <p>The node then joins the new cluster as a new node without data. Any data in the directory is
-   * discarded, and no peers are created in it. Another directory may already run the peers that
-   * this node would have held, and a second copy of a peer could vote twice in one term.
+   * <p>The node then normally joins the new cluster as a new node without data. Any data in the
+   * directory is discarded, and no peers are created in it. Another directory may already run the
+   * peers that this node would have held, and a second copy of a peer could vote twice in one term.
    */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
@@ -670,8 +670,9 @@ public final class Standby implements BackgroundJob {
       lookForErasure();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
       // Check for a freeze again after finding a new segment. A promotion first freezes the nodes
-      // and then looks for the end of the archive. If there is still no freeze, any promotion
-      // therefore finds this segment too, and this node cannot advance beyond the promotion's cut.
+      // and then looks for the end of the archive. If there is still no freeze, a promotion that
+      // can read the archive will therefore find this segment too. As a result, this node normally
+      // does not advance beyond the promotion's cut.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
       goal = isFrozen ? goal : found;
     }
@@ -694,10 +695,10 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Copies the snapshots of the groups that run an application's state machine from the archive to
-   * this node, so that a promotion is possible even if the archive is lost. The method looks for
-   * new snapshots only if the time of {@code cut} is in a different minute than at its last check.
-   * Nodes that keep up with the archive therefore check at the same segments, and usually have the
-   * same snapshots.
+   * this node, so that a promotion is possible even if the archive is lost. The method normally
+   * looks for new snapshots only if the time of {@code cut} is in a different minute than at its
+   * last check. Nodes that keep up with the archive therefore check at the same segments, and
+   * usually have the same snapshots.
    */
   private void keepSnapshots(ArchiveCut cut) {
     var minute = cut.time().truncatedTo(ChronoUnit.MINUTES);
@@ -792,8 +793,8 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Checks in the archive that the former cluster is still shut out, and throws if that cluster has
-   * been reopened.
+   * Checks in the archive that the former cluster is still shut out, and throws if the archive
+   * shows that the former cluster has been reopened.
    *
    * <p>The archive may give no answer, for example because it cannot be read. This method then
    * throws only if {@code isLossless} is true and the operator has not waived the confirmation with

@@ -39,7 +39,8 @@ import java.util.stream.IntStream;
  *   standby/node-N      the name and zone of a node, which uses the first free number N
  *   standby/report-N    the {@link StandbyReport} of node N. Reports are the only objects
  *                       that are overwritten
- *   standby/frozen      tells the nodes to restore no newer segments; written by a promotion
+ *   standby/frozen      tells the nodes to restore no newer segments; written by a promotion,
+ *                       and also by any process that stores the decision
  *   standby/promotion   the {@link Decision}
  *   standby/unconfirmed lets the nodes finish although the archive does not confirm that the
  *                       former cluster rejects writes; written by backup promote --force
@@ -73,11 +74,12 @@ public record StandbyCoordination(ObjectStore store) {
   private static final Duration MAX_AGE_OF_RESUMED_DECISION = Duration.ofMinutes(5);
 
   /**
-   * Describes what the nodes restore. The first node stores the plan, and all other nodes use it.
+   * Describes what the nodes restore. Normally, the first node stores the plan, and all other nodes
+   * use it.
    *
    * @param id a random id that distinguishes this standby from other standbys of the same archive
    * @param options the command-line options that must be the same on all nodes
-   * @param source the id of the archived cluster
+   * @param source identifies the archived cluster, or the single backup that is restored
    * @param nodes the number of nodes of the new cluster
    * @param end the state at which a restore ends, or empty for a standby, which follows the archive
    * @param route the base backup from which the restore starts, and the size of the data that it
@@ -269,7 +271,7 @@ public record StandbyCoordination(ObjectStore store) {
 
   /**
    * Registers a node, and returns its number, starting at 1. Nodes are identified by name, so a
-   * node that has restarted or has lost its disk receives its previous number.
+   * node that has restarted or has lost its disk normally receives its previous number.
    *
    * @throws IllegalStateException if all numbers are taken by other nodes
    */
@@ -305,8 +307,9 @@ public record StandbyCoordination(ObjectStore store) {
    *
    * <p>On an S3 server without conditional writes, a request that creates {@code node-N} can time
    * out, arrive late, and overwrite the object that another node has created in the meantime. The
-   * sender of that request has taken another number by then, and so appears under two numbers. The
-   * objects {@code report-N} then show which node really uses each of the two numbers.
+   * sender of that request may have taken another number by then, and then appears under two
+   * numbers. The objects {@code report-N}, once they exist, show which node really uses each of the
+   * two numbers.
    */
   private Map<Integer, Node> nodesByNumber(Plan plan) {
     var nodes = new TreeMap<Integer, Node>();
@@ -382,8 +385,8 @@ public record StandbyCoordination(ObjectStore store) {
    */
   Decision decide(Decision decision) {
     var first = createOrRead(PROMOTION, decision, Decision.class);
-    // Freeze again, because a node that follows the archive looks for a decision only while it is
-    // frozen, and another command may have canceled the freeze with thaw().
+    // Freeze again, because a node that follows the archive normally looks for a decision only
+    // while it is frozen, and another command may have canceled the freeze with thaw().
     freeze();
     return first;
   }

@@ -188,8 +188,8 @@ final class StandbyData implements AutoCloseable {
   }
 
   /**
-   * Returns true if applying further segments cannot bring the databases to exactly the state at
-   * {@code goal}. There are two such cases:
+   * Checks for two cases in which applying further segments cannot bring the databases to exactly
+   * the state at {@code goal}, and returns true in either case:
    *
    * <ul>
    *   <li>The databases may already contain writes that {@code goal} does not include.
@@ -204,7 +204,7 @@ final class StandbyData implements AutoCloseable {
 
   /**
    * Loads the next of the former cluster's groups from the base backup. Skips the groups that
-   * contain no data for this node's groups.
+   * cannot contain data for this node's groups.
    */
   void fillNext(RestoreSource source, Consumer<BackupProgress> progress) {
     var needed = IntStream.range(0, cut.groups()).filter(rewrite::needs).boxed().toList();
@@ -232,11 +232,11 @@ final class StandbyData implements AutoCloseable {
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      // The segment numbers have gone backward. This happens if a new archiver (the node that
-      // writes the archive) has not seen the last segments of its predecessor. It then reuses their
-      // numbers, and the replay continues with its first segment. erasedAt is one of the old
-      // numbers and cannot be compared with the new ones. Reset it to 0, which means that nothing
-      // is known to be erased.
+      // The segment numbers have gone backward. This happens, for example, if a new archiver (the
+      // node that writes the archive) has not seen the last segments of its predecessor. It then
+      // reuses their numbers, and the replay continues with its first segment. erasedAt is one of
+      // the old numbers and cannot be compared with the new ones. Reset it to 0, which means that
+      // nothing is known to be erased.
       saveErasedAt(0);
     }
     if (!note.written().includes(step.cut())) {
@@ -287,8 +287,9 @@ final class StandbyData implements AutoCloseable {
   /**
    * Returns an upper bound for the offsets (positions in the order of all writes) that these
    * databases contain. Offsets are derived from the clock, but after a clock fault, a group's
-   * offsets can run ahead of the clock. The result also covers the offsets that such a group of the
-   * former cluster can have reached by {@code time}. See {@link GroupRewrite#offsetBound}.
+   * offsets can run ahead of the clock. If the data shows such a group, the result also covers the
+   * offsets that this group can have reached in the former cluster by {@code time}. See {@link
+   * GroupRewrite#offsetBound}.
    */
   long offsetBound(Instant time) {
     return rewrite.offsetBound(EpochMicros.of(time));
@@ -300,13 +301,13 @@ final class StandbyData implements AutoCloseable {
    * last offsets; see {@link GroupRewrite#finish}. Then it makes each group assign only offsets
    * (positions in the order of all writes) that are above both {@code highestOffset} and that
    * group's own {@linkplain #offsetBound bound} for {@code time}. Otherwise, a projection that
-   * resumes from an offset of the former cluster would skip new events.
+   * resumes from an offset of the former cluster could skip new events.
    *
    * <p>Both steps make the same changes in every replica of a group. The method can be repeated
    * after a crash.
    *
-   * @param highestOffset a bound for all groups: the maximum of the archive's offsets and of the
-   *     {@link #offsetBound} that each node has reported
+   * @param highestOffset a bound for all groups: the maximum of the offsets that were found in the
+   *     archive and of the {@link #offsetBound} that each node has reported
    * @param time the time at which it was decided to start the new cluster, which is the same on all
    *     nodes
    */

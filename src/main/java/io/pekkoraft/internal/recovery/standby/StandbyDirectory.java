@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <em>decision</em> of a promotion or restore fixes the data and the ids with which the new cluster
  * starts.
  *
- * <p>A promotion also makes the archived cluster reject writes, because only one of the two
- * clusters may accept them. If an operator lets the archived cluster accept writes again, the
+ * <p>A promotion normally also makes the archived cluster reject writes, because only one of the
+ * two clusters may accept them. If an operator lets the archived cluster accept writes again, the
  * promotion is <em>void</em>, and the new cluster must not be used.
  *
  * <p>Two kinds of data are restored. Each event group (a Raft group that stores a share of the
@@ -326,7 +326,8 @@ final class StandbyDirectory implements AutoCloseable {
 
   /**
    * Returns true if an earlier process has finished this directory. In that case, the directory
-   * must not be changed, and {@link #takeover} and {@link #restored} describe how it was finished.
+   * must not be changed, but {@link #takeover} and {@link #restored} may be called to read any
+   * record of how it was finished.
    */
   boolean isFinished() {
     return isFinished;
@@ -469,7 +470,8 @@ final class StandbyDirectory implements AutoCloseable {
    * Prevents a directory that has been prepared with the ids of one cluster from becoming part of a
    * different cluster.
    *
-   * @throws IllegalStateException if the directory has been prepared for another cluster
+   * @throws IllegalStateException if the directory's note shows that it has been prepared for
+   *     another cluster
    */
   void requirePreparedOnlyFor(NewCluster cluster) {
     if (note.cluster().filter(id -> !id.equals(cluster.id())).isPresent()) {
@@ -483,9 +485,9 @@ final class StandbyDirectory implements AutoCloseable {
 
   /**
    * Adapts the databases to the new cluster (see {@link StandbyData#finish}), and writes the
-   * initial Raft state of this directory's peers in the new cluster into {@code result}. Only the
-   * renames in {@link #adopt} and {@link #publish} then remain. {@code data} must be at exactly the
-   * archive position that the decision specifies.
+   * initial Raft state of this directory's peers in the new cluster into {@code result}. Afterward,
+   * {@link #adopt} and {@link #publish} move the files into place. {@code data} must be at exactly
+   * the archive position that the decision specifies.
    */
   void prepare(StandbyCoordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());

@@ -143,10 +143,10 @@ final class StandbyErasure {
    * that is more than {@link #CLOCK_SKEW} in the future has an unknown age, and is also due
    * immediately.
    *
-   * <p>To prevent such marks from causing continuous rewrites, the rewrites of a database start at
-   * least one eighth of the deadline apart. So that the deadline can still be met, this spacing
-   * delays a mark at most until its age is five eighths of the deadline (the usual half plus one
-   * eighth).
+   * <p>To prevent such marks from causing continuous rewrites, the rewrites of a database normally
+   * start at least one eighth of the deadline apart. So that the deadline can still be met, this
+   * spacing delays a mark at most until its age is five eighths of the deadline (the usual half
+   * plus one eighth).
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -64,8 +64,8 @@ final class StandbyReplay implements AutoCloseable {
   private final SystemClock clock;
 
   /**
-   * For each base backup that was tried recently, the time since loading it started, keyed by the
-   * backup's folder.
+   * Maps the folder of a recently tried base backup to the time since this node started to load
+   * that backup.
    */
   private final Map<String, Stopwatch> triedBases = new HashMap<>();
 
@@ -104,8 +104,8 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Returns the current data if it contains exactly the state at one cut, so that it could be
-   * promoted as it is. Returns empty otherwise.
+   * Returns the current data if it is known to contain exactly the state at one cut, so that it
+   * could be promoted as it is. Returns empty otherwise.
    */
   Optional<StandbyData> consistent() {
     return current.filter(StandbyData::isConsistent);
@@ -169,11 +169,11 @@ final class StandbyReplay implements AutoCloseable {
         throw e;
       }
       discardIfOverdue(data);
-      // The segment after the data's cut (+ 1) is missing or corrupt. Switch only to a base backup
-      // that starts after that segment (+ 2 or later), because an older base backup would need the
-      // segment too. If there is no such backup, fail this step and keep the data (unless it was
-      // discarded above). The segment may still appear, for example if this node reads a delayed
-      // replica of the archive's bucket.
+      // The next segment is missing or corrupt. If the data's cut is at segment N, the next segment
+      // is normally N + 1. Switch only to a base backup that starts at segment N + 2 or later,
+      // because an older base backup would need segment N + 1 too. If there is no such backup to
+      // try, fail this step and keep the data (unless it was discarded above). The segment may
+      // still appear, for example if this node reads a delayed replica of the archive's bucket.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
     }
@@ -264,10 +264,11 @@ final class StandbyReplay implements AutoCloseable {
    * <p>This method requests the rewrite only for the current data, because only the current data
    * can be promoted.
    *
-   * @param segment the number of the newest archive segment at the time when {@code ctl erase} ran
+   * @param segment an upper bound for the number of the newest archive segment at the time when
+   *     {@code ctl erase} ran
    * @param isFinal true if the current data has reached the cut with which the new cluster starts
-   * @return true if the current data is {@linkplain #consistent consistent} and no longer contains
-   *     the erased records
+   * @return true if the current data is {@linkplain #consistent consistent} and is known to no
+   *     longer contain the erased records
    */
   boolean erase(long segment, boolean isFinal) {
     var data = consistent().orElse(null);
@@ -293,9 +294,9 @@ final class StandbyReplay implements AutoCloseable {
 
   /**
    * Deletes {@code data} if its cut is older than the erasure deadline (the time within which
-   * deleted records must be removed from the files). This method is called if the archive lacks the
-   * writes that follow {@code data}. Such data never receives later deletions, so it could contain
-   * records that must already have been erased.
+   * deleted records must be removed from the files). This method is called if {@code data} cannot
+   * be advanced, for example because the archive lacks the writes that follow it. Such data does
+   * not receive later deletions, so it could contain records that must already have been erased.
    */
   private void discardIfOverdue(StandbyData data) {
     if (!erasure.isOverdue(data.cut().time())) {
@@ -309,8 +310,9 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Returns true if the archive can restore a state that is at least as new as the current data.
-   * The method considers the archive as of the last call of {@link RestoreSource#refresh}.
+   * Returns true if the archive can restore the state at its end, and that state is at least as new
+   * as the current data. The method considers the archive as of the last call of {@link
+   * RestoreSource#refresh}.
    */
   boolean canLoadAgain() {
     var end = tail.end();

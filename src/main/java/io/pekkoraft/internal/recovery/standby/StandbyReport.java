@@ -17,14 +17,15 @@ import java.util.SortedSet;
  * @param groups the numbers of the event groups (the Raft groups that store the event store's
  *     entities) that are assigned to the node
  * @param data describes the restored data with which the node could be promoted even if the archive
- *     were lost. It is empty if the node has no complete data
+ *     were lost. It is empty if, for example, the node has no complete data
  * @param offsetBound an upper bound for the offsets (positions in the order of all writes) in the
- *     data that the node has restored, or 0 if the node has no complete data. Offsets are derived
- *     from the clock. If the data shows that a group's offsets run ahead of the clock, the bound
- *     also covers the offsets that this group can reach in the archived cluster until {@link
- *     #SILENCE} after {@code time}. The new cluster assigns only higher offsets
- * @param isFrozen true if the node has seen that a promotion is in progress, and therefore keeps
- *     {@code data} unchanged until the promotion has chosen the new cluster's data
+ *     data that the node has restored. It is 0 if, for example, the node has no complete databases.
+ *     Offsets are derived from the clock. If the data shows that a group's offsets run ahead of the
+ *     clock, the bound also covers the offsets that this group can reach in the archived cluster
+ *     until {@link #SILENCE} after {@code time}. A promotion reads the reported bounds, and makes
+ *     the new cluster assign only higher offsets
+ * @param isFrozen true if the node has seen that a promotion is in progress, and therefore normally
+ *     keeps {@code data} unchanged until the promotion has chosen the new cluster's data
  * @param time the time of the report, according to the node's wall clock
  */
 record StandbyReport(

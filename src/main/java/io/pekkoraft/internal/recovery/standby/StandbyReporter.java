@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
  * Reports the status of one {@link Standby} node, which restores the backups of a cluster into a
  * data directory for a new cluster. The status is reported both as lines in the node's terminal and
  * as a {@link StandbyReport} in the {@link StandbyCoordination}, where the operator's commands read
- * it. A change of state or a new problem is reported immediately. Routine progress is stored every
- * 10 seconds and printed once a minute.
+ * it. A change of state or a new problem is reported immediately. Routine progress is normally
+ * stored every 10 seconds and printed once a minute.
  */
 final class StandbyReporter {
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);

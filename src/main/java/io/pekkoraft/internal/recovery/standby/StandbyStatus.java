@@ -17,10 +17,12 @@ import java.util.Optional;
  * cluster</em>, even before a promotion. The component names are also the field names of the
  * command's JSON output.
  *
- * @param abandonment present if the former cluster was reopened for writes after the promotion.
- *     This standby then cannot be promoted again, and the text tells the operator what to do
- * @param isFrozen true if a promotion has started. The nodes then do not advance to newer segments
- *     (uploads of writes) of the archive until the promotion has chosen the new cluster's data
+ * @param abandonment present if the archive shows that the former cluster was reopened for writes
+ *     after the promotion. This standby then cannot be promoted again, and the text tells the
+ *     operator what to do
+ * @param isFrozen true if a promotion has started and has not been canceled. The nodes then do not
+ *     advance to newer segments (uploads of writes) of the archive until the promotion has chosen
+ *     the new cluster's data
  * @param nodes the nodes that have reported, sorted by name
  */
 public record StandbyStatus(
@@ -34,8 +36,8 @@ public record StandbyStatus(
   /**
    * The status of one node of the standby, according to its latest report.
    *
-   * @param asOf the time up to which the node has restored the writes, or empty if the node's
-   *     restored data is incomplete or corrupt
+   * @param asOf the time up to which the node has restored the writes, or empty if the report
+   *     describes no data, for example because the restored data is still incomplete
    * @param lagSeconds the number of seconds from {@code asOf} until now. The lag also grows if the
    *     archive itself receives no new segments
    */

@@ -14,14 +14,14 @@ import java.util.function.Consumer;
  * event group is a Raft group that stores a share of the event store's entities. A {@link
  * WriterClient} has one queue for each workload.
  *
- * <p>Requests are sent in <em>lists</em>. Several small writes share a list, whereas any other
- * request forms a list of its own. The <em>window</em> is the maximum number of lists and bytes in
+ * <p>Requests are sent in <em>lists</em>. Several small writes can share a list, whereas any other
+ * request forms a list of its own. The <em>window</em> is the limit on the lists and bytes in
  * flight. While the window is full, further requests wait in this queue.
  */
 final class CallQueue {
-  // The maximum number of requests and payload bytes in a list of small writes. The limits ensure
-  // that a list fits into one frame of the transport, as does a reply with an error for every
-  // request.
+  // Small writes share a list only if the list stays within these limits on the number of requests
+  // and payload bytes. With these limits, a list normally fits into one frame of the transport, as
+  // does a reply with an error for every request.
   static final int MAX_LIST_CALLS = 256;
   static final int MAX_LIST_BYTES = 128 << 10;
 
@@ -31,13 +31,13 @@ final class CallQueue {
    */
   static final Duration TOLERANCE = Duration.ofMillis(100);
 
-  // The maximum number of lists and bytes that a node has in flight for each workload. These limits
-  // are divided evenly among the event groups.
+  // The limits on the lists and bytes that a node has in flight for one workload. These limits are
+  // divided evenly among the event groups.
   private static final int NODE_LISTS = 1024;
   private static final int NODE_BYTES = 16 << 20;
 
   /**
-   * The maximum number of bytes of large writes that a node has in flight, divided evenly among the
+   * The limit on the bytes of large writes that a node has in flight, divided evenly among the
    * event groups. The limit is low, because small writes queue behind these bytes on the
    * connection. A write that exceeds its group's share is still sent, but no further large write to
    * that group follows until it has completed.
@@ -109,7 +109,8 @@ final class CallQueue {
   /**
    * Returns true if the list counts toward the limit on lists in flight. A long poll, such as a
    * watch for new events, does not count. A long poll waits on the leader's node until there is
-   * something to report, so idle readers would otherwise fill the window.
+   * something to report or a time limit has passed, so idle readers would otherwise fill the
+   * window.
    */
   private static boolean countsAsInFlight(List<StoreRequest<?>> list) {
     return !list.isEmpty() && !list.get(0).request.waits();

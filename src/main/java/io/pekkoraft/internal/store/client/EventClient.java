@@ -36,10 +36,10 @@ public interface EventClient {
    * Concurrent requests may be executed in any order.
    *
    * @return the result of the request. The stage fails with {@code OutcomeUnknown} if the request
-   *     may have taken effect. If it fails with a {@code SequenceConflict} or any other {@code
-   *     RaftException}, the request has not taken effect, although a request that is not atomic,
-   *     such as {@code DeleteSnapshots}, may have done part of its work. Callbacks on the stage
-   *     must not block
+   *     may have taken effect. If it fails with a {@code SequenceConflict}, or with a {@code
+   *     RaftException} other than {@code OutcomeUnknown}, the request has not taken effect,
+   *     although a request that is not atomic, such as {@code DeleteSnapshots}, may have done part
+   *     of its work. Callbacks on the stage must not block
    */
   <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
 
@@ -75,8 +75,8 @@ public interface EventClient {
 
   /**
    * Asks the event groups which stored events or durable states a projection has not yet processed.
-   * A <em>feed</em> is the sequence of events or durable states that one query returns, such as the
-   * events with one tag. This method writes nothing.
+   * A <em>feed</em> is the sequence of entries that one query returns, such as the events with one
+   * tag. This method writes nothing.
    *
    * @param positions how far the projection has processed each feed that it reads
    * @param upTo the highest offset (position in the order of all writes) to consider, or {@link
@@ -111,8 +111,8 @@ public interface EventClient {
 
   /**
    * Asks all event groups for the progress of the projections, which shows the events that each
-   * projection still has to process. If these events are deleted, the store retains them for a
-   * limited time.
+   * projection still has to process. If these events are deleted, the store normally retains them
+   * for a limited time.
    *
    * @param mayBeStale true if a deposed leader may answer
    */

@@ -131,8 +131,8 @@ public final class EventRouter implements EventClient {
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
-        // Seed the random generator with the node's Pekko Cluster uid. The uid differs between
-        // nodes, but is reproducible in tests that simulate the cluster.
+        // Seed the random generator with the node's Pekko Cluster uid, if it has one. The uid
+        // differs between nodes, but is reproducible in tests that simulate the cluster.
         new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
   }
 
@@ -143,7 +143,7 @@ public final class EventRouter implements EventClient {
    * <p>This method also returns false while the Pekko Cluster is unverified, because {@link #held}
    * does not catch every request. A request that arrives before this node has the placement table
    * is not held. It goes directly to its {@link WriterClient}, and waits there until this method
-   * returns true.
+   * returns true or the request times out.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

@@ -92,8 +92,8 @@ public final class IdListing {
    * One page that {@link IdListing#step} has read.
    *
    * @param ids the ids that passed the filter. The list may be empty even though more ids follow
-   * @param next the id after which the next page starts, or empty at the end of the listing. It is
-   *     the last id that was read, which may not have passed the filter
+   * @param next the id after which the next page starts, or empty if the listing is known to have
+   *     ended. It is the last id that was examined, which may not have passed the filter
    */
   public record Step(List<IdSummary> ids, Optional<String> next) {
     public List<String> localIds() {

@@ -14,8 +14,8 @@ import java.util.Base64;
  *
  * <p>JSON carries less information than the payload. It shows the double 2.5 in the same way as the
  * decimal 2.5, and it shows bytes as a string. In addition, the operator may edit the JSON with the
- * tool jq, whose version 1.6 rounds every number to a double. The edited JSON is therefore used
- * only for the values that have changed, and all other values are taken from the stored tree.
+ * tool jq, whose version 1.6 rounds every number to a double. The edited JSON is therefore normally
+ * used only for the values that have changed, and the other values are taken from the stored tree.
  */
 public final class JsonEdit {
   private static final int DIGITS_OF_DOUBLE = 17;
@@ -23,8 +23,8 @@ public final class JsonEdit {
   private JsonEdit() {}
 
   /**
-   * Returns a tree with the content of {@code edited}, in which the unchanged values keep the exact
-   * type and precision that they have in {@code stored}.
+   * Returns a tree with the content of {@code edited}, in which the unchanged values normally keep
+   * the exact type and precision that they have in {@code stored}.
    *
    * @param stored the tree of the stored payload, or a missing node if that tree is unknown
    * @param isBinary true if the result will be written as CBOR, which has separate types for bytes
@@ -63,8 +63,8 @@ public final class JsonEdit {
 
   /**
    * Returns the index of the stored element that matches {@code element}. The search starts at the
-   * index {@code expected} and wraps around. If no stored element matches, the element has been
-   * edited or added, and the result is {@code expected}.
+   * index {@code expected} and wraps around. If no stored element matches, for example because the
+   * element has been edited or added, the result is {@code expected}.
    */
   private static int indexOf(JsonNode element, JsonNode stored, int expected) {
     for (var distance = 0; distance < stored.size(); distance++) {
@@ -79,8 +79,8 @@ public final class JsonEdit {
   /**
    * Chooses the CBOR type for an edited value. Base64 text that replaces bytes becomes bytes. A
    * number that replaces a decimal is left as it is, and a number that replaces a binary
-   * floating-point number becomes a double. Any other fractional number becomes a double, unless
-   * this would change its digits.
+   * floating-point number normally becomes a double. Any other fractional number becomes a double,
+   * unless this would change its digits.
    */
   private static JsonNode withBinaryType(JsonNode stored, JsonNode edited) {
     if (stored.isBinary() && edited.isTextual()) {
@@ -103,7 +103,7 @@ public final class JsonEdit {
 
   /**
    * Returns true if {@code json} has the same content as the stored tree. A number that jq has
-   * merely rounded to a double counts as unchanged.
+   * merely rounded to a double normally counts as unchanged.
    */
   public static boolean isUnchanged(JsonNode stored, JsonNode json) {
     return stored.equals((one, other) -> isSameValue(one, other) ? 0 : 1, json);

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each request has its own outcome, which is passed to its caller immediately, so a write that
  * has to wait does not delay the others. A request whose failure allows a retry is
- * <em>unserved</em>: its caller is not notified, and the client sends it again. This class is
- * thread-safe.
+ * <em>unserved</em>: the attempt does not notify the request's caller, and the client sends the
+ * request again unless its deadline has passed. This class is thread-safe.
  */
 public final class ListAttempt {
   private final List<StoreRequest<?>> calls;
@@ -83,7 +83,8 @@ public final class ListAttempt {
         reason = reason instanceof NotLeader ? reason : failure;
       }
     }
-    // Complete the attempt before the caller's callback runs, because the callback may throw.
+    // Complete the attempt before the caller's callback runs, so that the attempt ends even if the
+    // callback throws.
     if (isLast) {
       end.complete(reason == null ? StatusReply.ack() : StatusReply.error(reason));
     }
@@ -94,8 +95,9 @@ public final class ListAttempt {
 
   /**
    * Records {@code failure} as the outcome of all requests that have no outcome yet. As in {@link
-   * #answer}, the requests are sent again if the failure allows a retry. A timeout is converted to
-   * {@code OutcomeUnknown}, because the requests may have taken effect.
+   * #answer}, the requests are sent again if the failure allows a retry and their deadline has not
+   * passed. A timeout is converted to {@code OutcomeUnknown}, because the requests may have taken
+   * effect.
    */
   public void failRest(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);

@@ -104,7 +104,7 @@ final class ListFormat {
 
   /**
    * Decodes one part of a reply, and passes each outcome to its request in {@code list}. If the
-   * part is malformed, all requests that have no outcome by that point fail with {@code
+   * part is malformed, all requests that have no outcome by that point get the outcome {@code
    * OutcomeUnknown}.
    */
   static void readPart(RequestFormat format, byte[] part, ListAttempt list) {

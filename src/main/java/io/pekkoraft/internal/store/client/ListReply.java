@@ -30,7 +30,7 @@ final class ListReply {
    *
    * @param afterWriter the executor that sends an earlier part. It should run the task only after
    *     the writer actor, which reports the outcomes, has finished processing its current message.
-   *     If it runs the task sooner, the reply merely has more parts
+   *     If it runs the task sooner, the only consequence is that the reply may have more parts
    */
   ListReply(
       RequestFormat format, int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {

@@ -39,9 +39,10 @@ record MultipartCall(Function<byte[], CompletionStage<byte[]>> link, Executor ex
   static final int PART_BYTES = 384 << 10;
 
   /**
-   * The first byte of the messages of the multipart protocol. The requests and replies themselves
-   * are encoded by {@link ListFormat} and never start with this byte, so the receiver can tell the
-   * two kinds of messages apart.
+   * The first byte of the messages that the client sends for a large transfer, and of the answer
+   * that announces a large reply. The requests and replies themselves are encoded by {@link
+   * ListFormat} and never start with this byte, so the receiver can tell the two kinds of messages
+   * apart.
    */
   static final int MARK = 127;
 

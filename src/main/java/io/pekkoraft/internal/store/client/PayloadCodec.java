@@ -29,9 +29,10 @@ import scala.jdk.javaapi.OptionConverters;
 import scala.util.Try;
 
 /**
- * Converts the application's events, snapshots and states to {@link Payload}s and back, using Pekko
- * Serialization. The values may contain {@code ActorRef}s. The codec also converts the payloads of
- * Jackson serializers to and from JSON for operator tools. This class is thread-safe.
+ * Converts the application's values, such as events, snapshots and states, to {@link Payload}s and
+ * back, using Pekko Serialization. The values may contain {@code ActorRef}s. The codec also
+ * converts the payloads of Jackson serializers to and from JSON for operator tools. This class is
+ * thread-safe.
  */
 public final class PayloadCodec {
   private final Serialization serialization;
@@ -95,10 +96,10 @@ public final class PayloadCodec {
 
   /**
    * Describes how a row of a view (a read model that is kept in the event store) differs from the
-   * copy that results from serializing and deserializing it. Returns empty if there is no
-   * difference, or if the row's serializer is not a Jackson serializer. The serializer may round
-   * the dates and times in a row. This does not count as a difference, because all readers of the
-   * view receive the same rounded values.
+   * copy that results from serializing and deserializing it. Returns empty if no difference is
+   * found, or if the row's serializer is not a Jackson serializer. The serializer may round the
+   * dates and times in a row. This does not count as a difference, because all readers of the view
+   * receive the same rounded values.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
     return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
@@ -139,7 +140,7 @@ public final class PayloadCodec {
   }
 
   /**
-   * Converts a Scala future to a Java stage, whose dependent stages run on the thread that
+   * Converts a Scala future to a Java stage, whose dependent stages normally run on the thread that
    * completes the future. Scala's own conversion would run all dependent stages in the common
    * {@code ForkJoinPool}.
    */
@@ -170,8 +171,8 @@ public final class PayloadCodec {
    * json} is an edited version of the result of {@link #json}, and the function maps the old
    * payload to the new payload.
    *
-   * <p>Everything that was not edited stays as it was. For that reason the edit is applied to the
-   * JSON tree and not to an instance of the value's class, which would drop unknown fields, add
+   * <p>Everything that was not edited should stay as it was. For that reason the edit is applied to
+   * the JSON tree and not to an instance of the value's class, which could drop unknown fields, add
    * default values and round numbers. The returned function blocks.
    *
    * @throws IllegalArgumentException if the serializer is not a Jackson serializer

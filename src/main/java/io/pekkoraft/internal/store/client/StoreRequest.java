@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class is not thread-safe, so an instance has one owner at a time. While the request waits
  * to be sent, the owner is normally the {@link WriterClient} of its event group (the Raft group
- * that stores the requested data). The client sends several requests at once, and a {@link
+ * that stores the requested data). The client sends one or more requests at once, and a {@link
  * ListAttempt} represents one attempt to send them. The attempt owns its requests while they are in
  * flight, and returns a request to the client if the request must be retried.
  */

@@ -3,7 +3,10 @@ package io.pekkoraft.internal.store.client;
 import java.time.Instant;
 import java.util.Set;
 
-/** A serialized event with its metadata, as operator tools read it from the event store. */
+/**
+ * A serialized event of the event store, with details such as its offset and tags, as operator
+ * tools read it.
+ */
 public interface StoredEvent extends StoredPayload {
   /**
    * Returns the persistence id of the event's entity, as the application knows it. The id does not

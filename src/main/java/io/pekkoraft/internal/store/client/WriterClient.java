@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests wait in one {@link CallQueue} for each {@link Workload}, and are sent in
  * <em>lists</em> of one or more requests. {@link RequestRetrier} finds the leader and delivers each
  * list, as it does for the commands of an ordinary Raft group (thesis §6.2). If a request of a list
- * fails with an error that allows a retry, the request is sent again in a later list until it times
- * out.
+ * fails with an error that allows a retry, the request is sent again, in the same list or a later
+ * one, until it times out.
  */
 public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);

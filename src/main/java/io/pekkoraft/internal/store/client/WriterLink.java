@@ -99,7 +99,9 @@ final class WriterLink implements EventTransport {
     var format = projections.requestFormat();
     var content = ListFormat.writeRequests(format, group, list, this::senderOf);
     if (list.hasEnded()) {
-      return; // All requests failed while they were being encoded, so there is nothing to send.
+      // All requests have already failed, for example while they were being encoded, so there is
+      // nothing to send.
+      return;
     }
     var calls = new ClockedCalls(node.orElseThrow(), EventServer.SERVICE);
     new MultipartCall(

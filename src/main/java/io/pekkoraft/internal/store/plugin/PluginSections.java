@@ -59,7 +59,7 @@ public final class PluginSections {
   private void checkAll(ConfigObject parent, String prefix) {
     for (var key : new TreeSet<>(parent.keySet())) {
       // Skip a block that has its own "pekko-raft" section. Such a block is the nested
-      // configuration of another actor system, and is checked when that system starts.
+      // configuration of some actor system, and is checked when that system starts.
       if (parent.get(key) instanceof ConfigObject child && !child.containsKey("pekko-raft")) {
         var path = prefix + ConfigUtil.joinPath(key);
         if (definesPlugin(child, "") && !isLifted(path, child)) {
@@ -104,9 +104,9 @@ public final class PluginSections {
    *
    * @param section the configuration of the plugin. It does not have to be part of the actor
    *     system's configuration, because Pekko also accepts a plugin configuration at run time
-   * @throws IllegalArgumentException if a built-in section sets a namespace, or if the namespace of
-   *     a copy is missing, invalid, inherited from another section, or different from the namespace
-   *     of its {@code write-plugin}
+   * @throws IllegalArgumentException if the section does not have exactly one valid namespace, for
+   *     example because a built-in section sets a namespace, or because the namespace of a copy
+   *     differs from that of its {@code write-plugin}
    */
   Namespace namespaceOf(String path, Config section) {
     var isQuery = definesPlugin(section.root(), "query");

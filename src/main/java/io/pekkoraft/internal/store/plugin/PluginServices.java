@@ -23,9 +23,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The extension that holds everything the persistence plugins of one actor system share, such as
- * the client of the event store, the payload codec and the readers. A reader ({@link FeedReader})
- * runs one query against the event store. Each plugin accesses these services through its {@link
+ * The extension that holds what the persistence plugins of one actor system share, such as the
+ * client of the event store, the payload codec and the readers. A reader ({@link FeedReader}) runs
+ * one query against the event store. Each plugin accesses these services through its {@link
  * PluginStore}. This class is thread-safe.
  */
 public final class PluginServices implements Extension {

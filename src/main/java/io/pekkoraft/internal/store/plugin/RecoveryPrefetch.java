@@ -15,11 +15,11 @@ import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces the recovery of an entity to a single request to the event store, if its events fit into
- * one page. Pekko recovers an entity with three calls: it loads the snapshot, reads the highest
- * sequence number, and replays the events. The snapshot store reads the first page of events
- * together with the snapshot and leaves the page here, and the journal then answers the other two
- * calls from that page.
+ * Normally reduces the recovery of an entity to a single request to the event store, if its events
+ * fit into one page. Pekko recovers an entity with three calls: it loads the snapshot, reads the
+ * highest sequence number, and replays the events. The snapshot store reads the first page of
+ * events together with the snapshot and leaves the page here, and the journal then answers the
+ * other two calls from that page.
  *
  * <p>A page must not be outdated. It is therefore used only for a recovery that started before the
  * page was requested, and only if this node's journal has not completed a write for the persistence
@@ -92,8 +92,8 @@ public final class RecoveryPrefetch {
   }
 
   /**
-   * Stores the page of a completed request. If the prefetch has been discarded in the meantime, the
-   * page may be missing a write, so it is dropped.
+   * Stores the page of a completed request, unless the page is too large. If the prefetch has been
+   * discarded in the meantime, the page may be missing a write, so it is dropped.
    */
   private synchronized void fill(Prefetch prefetch, LoadedEntity loaded) {
     if (byId.get(prefetch.id) == prefetch) {
@@ -138,10 +138,10 @@ public final class RecoveryPrefetch {
   }
 
   /**
-   * Returns the highest sequence number of the persistence id if a page was prefetched for this
-   * actor, and otherwise empty. A prefetch that cannot be used for this call is dropped. Pekko's
-   * next call, the replay, is matched by persistence id only (see {@link #takePage}), and could
-   * otherwise use a page that was prefetched for another recovery.
+   * Returns the highest sequence number of the persistence id if an unused page that was prefetched
+   * for this actor is available, and otherwise empty. A prefetch that cannot be used for this call
+   * is dropped. Pekko's next call, the replay, is matched by persistence id only (see {@link
+   * #takePage}), and could otherwise use a page that was prefetched for another recovery.
    */
   public synchronized Optional<Long> takeHighest(String id, ActorRef actor) {
     var prefetch = byId.get(id);

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Distinguishes the gaps in sequence numbers that Pekko allows from gaps that mean that the event
- * store (this library's storage for Pekko Persistence) has lost events. Each write states the
- * highest sequence number that it <em>expects</em> in the store, and fails if the store has a
- * different number. The journal uses this class to compute the expected number.
+ * store (this library's storage for Pekko Persistence) has lost events. Each write of the journal
+ * states the highest sequence number that it <em>expects</em> in the store, and fails if the store
+ * has a different number. The journal uses this class to compute the expected number.
  *
  * <p>An actor's sequence number may run ahead of its stored events in only two cases: after a
  * rejected write, and after a recovery from a snapshot that is ahead of the events. The journal of
@@ -39,10 +39,10 @@ public final class SequenceGaps {
    * The gap of each individual actor, by persistence id and writer UUID. This map takes precedence
    * over {@link #gaps}, which has one gap for each persistence id.
    *
-   * <p>The difference matters if two actors use the same id. Suppose that event 5 of actor A is
-   * rejected, and actor B then stores its own event 5. That removes the gap from {@link #gaps}, but
-   * not from this map. A's write of event 6 therefore still expects 4. The write fails, as it
-   * should, because A has not seen B's event.
+   * <p>The difference matters if two actors of this actor system use the same id. Suppose that
+   * event 5 of actor A is rejected, and actor B then stores its own event 5. That removes the gap
+   * from {@link #gaps}, but not from this map. A's write of event 6 therefore still expects 4. The
+   * write fails, as it should, because A has not seen B's event.
    */
   private final Map<Writer, Gap> gapsOfWriters = latest();
 

@@ -31,15 +31,16 @@ import java.util.Optional;
  * node. A writer is <em>deposed</em> once a newer writer has taken over, for example after a change
  * of leader.
  *
- * <p>The cursor fetches pages only until {@code readTo} has reached {@code changedTo}. From then
- * on, it has read all entries up to the watermark, which advances without any request from this
- * cursor. If a live query keeps up with the writes, its pages can arrive with the replies to the
- * watch, so that its cursor does not have to fetch them; see {@link #subscriptionAfter}.
+ * <p>The cursor fetches pages only until {@code readTo} has reached {@code changedTo}. As long as
+ * {@code readTo} is not below {@code changedTo}, the cursor has read all entries up to the
+ * watermark, which advances without any request from this cursor. If a live query keeps up with the
+ * writes, its pages can arrive with the replies to the watch, so that its cursor does not have to
+ * fetch them; see {@link #subscriptionAfter}.
  */
 final class FeedCursor {
   /**
-   * The size limit of the first page, in bytes. The limit doubles with each fetch, so little data
-   * is fetched for a reader whose consumer stalls early.
+   * The size limit of the first page, in bytes. The limit doubles with each fetch up to a maximum,
+   * so little data is fetched for a reader whose consumer stalls early.
    */
   private static final int FIRST_PAGE_BYTES = 8 << 10;
 
@@ -58,7 +59,7 @@ final class FeedCursor {
   private long readTo;
 
   /**
-   * The offset of the latest write that may have added an entry to the feed. The feed has no
+   * The offset of the latest known write that may have added an entry to the feed. The feed has no
    * entries between this offset and the group's watermark.
    */
   private long changedTo;
@@ -181,7 +182,8 @@ final class FeedCursor {
 
   /**
    * Returns an offset that is lower than that of every entry that this cursor has yet to deliver.
-   * The reader can deliver the entries of its other cursors up to this offset.
+   * As far as this cursor is concerned, the reader can deliver the entries of its other cursors up
+   * to this offset.
    */
   long bound() {
     return hasEntry() ? buffer.getFirst().offset() - 1 : completeTo();
@@ -189,7 +191,7 @@ final class FeedCursor {
 
   /**
    * Returns an upper bound for the offsets of the committed entries that this cursor still has to
-   * deliver, or 0 if the cursor knows of no such entries.
+   * deliver. A result of 0 means that the cursor knows of no such entries.
    */
   long pendingTo() {
     return hasEntry() || isBehind() ? fetchableTo() : 0;
@@ -217,9 +219,9 @@ final class FeedCursor {
   }
 
   /**
-   * Drops the buffered entries to free memory. They are fetched again later. The cursor keeps its
-   * position just before the next entry, so that the reader's merge still knows when that entry is
-   * due.
+   * Drops the buffered entries to free memory. They are fetched again later if the reader still
+   * needs them. The cursor keeps its position just before the next entry, so that the reader's
+   * merge still knows when that entry is due.
    */
   void dropBuffer() {
     pageBytes = FIRST_PAGE_BYTES;
@@ -236,9 +238,10 @@ final class FeedCursor {
    * Queues a fetch if the buffer is running low, the feed may have unread entries, and no fetch is
    * pending.
    *
-   * @param isNext true if no other cursor of the reader has a lower {@link #bound}, so that the
-   *     merge is waiting for this cursor. An entry that is large or was dropped from the buffer is
-   *     fetched only in that case, and is not read ahead
+   * @param isNext true if the merge is waiting for this cursor, because no other cursor of the
+   *     reader has a lower {@link #bound}. If the next entry is large or the buffer has just been
+   *     dropped, the cursor does not read ahead, so this method queues a fetch only if {@code
+   *     isNext} is true
    */
   void refill(boolean isNext) {
     var isLarge = nextBytes > FeedPage.MAX_BYTES;
@@ -251,8 +254,8 @@ final class FeedCursor {
   }
 
   /**
-   * Fetches the next page while the consumer is still working. If memory is short, nothing is
-   * fetched, because the page would displace the pages of other readers.
+   * Fetches the next page, if it is needed, while the consumer is still working. If memory is
+   * short, nothing is fetched, because the page could displace the pages of other readers.
    */
   void readAhead() {
     if (readers.budget.isAmple()) {
@@ -271,7 +274,7 @@ final class FeedCursor {
 
   /**
    * Returns true if the buffer is empty and the cursor's fetch is still queued behind the fetches
-   * of other readers.
+   * of other cursors.
    */
   boolean awaitsTurn() {
     return isQueued && !hasEntry();
@@ -368,9 +371,9 @@ final class FeedCursor {
    * write, it also has all earlier writes, so the request need not include {@link #lastDelivered}.
    */
   FeedSubscription subscriptionAfter(long after) {
-    // Request only half of maxPageBytes, so that the whole reply stays at about maxPageBytes. The
-    // writer adds this page if the other pages in the reply total less than maxBytes, and this page
-    // can add another maxBytes.
+    // Request only half of maxPageBytes, so that the whole reply normally stays at about
+    // maxPageBytes. The writer adds this page if the other pages in the reply total less than
+    // maxBytes, and this page can add another maxBytes.
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(

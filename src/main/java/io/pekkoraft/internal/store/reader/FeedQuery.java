@@ -18,11 +18,11 @@ import java.util.List;
  *     an event can have two tags
  * @param numbers the sequence numbers to read. Used only for the feed of a single persistence id
  * @param after the offset after which the reader starts (exclusive)
- * @param seen the offset to validate, or 0 for no validation. It is set if the consumer resumes
- *     from an offset that it has received earlier, and does not affect where the reader starts. The
- *     reader fails if the store detects that it has no write with this offset, for example because
- *     a restore from a backup has discarded the write. An offset that a migration imported from
- *     another journal is always accepted
+ * @param seen the offset to validate, or 0 for no validation. It is normally set if the consumer
+ *     resumes from an offset that it has received earlier, and does not affect where the reader
+ *     starts. The reader fails if the store detects that it has no write with this offset, for
+ *     example because a restore from a backup has discarded the write. An offset that a migration
+ *     imported from another journal is always accepted
  * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
  *     false if the reader completes after the entries that already exist
  */

@@ -99,17 +99,17 @@ public final class FeedReader {
 
   /**
    * The callback for a gap. Deleted events may stay in the database for a while, where a projection
-   * can still read them. A gap occurs if they are physically removed before the projection has read
-   * them. Empty unless this reader was opened with {@link NodeReaders#openForProjection}.
+   * can still read them. A gap normally occurs if they are physically removed before the projection
+   * has read them. Empty unless this reader was opened with {@link NodeReaders#openForProjection}.
    */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
   /**
-   * For each feed, the store's last offset at the time when the projection first started to read
-   * the feed, or 0 if the projection ignores no entity. If a whole entity had been removed by then,
-   * for example with the command {@code erase}, the reader omits the entity's events. Deleted
-   * events disappear from the database only gradually, so the projection could otherwise receive
-   * the entity's last events without its first ones.
+   * For each feed, the store's last offset at the time when the projection (or its rebuild) first
+   * started to read the feed, or 0 if the projection ignores no entity. If a whole entity had been
+   * removed by then, for example with the command {@code erase}, the reader omits the events that
+   * this removal deleted. Deleted events disappear from the database only gradually, so the
+   * projection could otherwise receive the entity's last events without its first ones.
    *
    * <p>The map is empty unless the reader belongs to a projection. See {@link
    * NodeReaders#openForProjection}.
@@ -167,10 +167,10 @@ public final class FeedReader {
    * this method again until the previous result has completed. Callbacks on the result must not
    * block.
    *
-   * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the query
-   * resumes from, or has delivered, an offset that is not part of this store's history, for example
-   * because a restore from a backup has discarded that write. An offset that a migration imported
-   * from another journal is not checked.
+   * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the store
+   * detects that the query resumes from, or has delivered, an offset that is not part of this
+   * store's history, for example because a restore from a backup has discarded that write. An
+   * offset that a migration imported from another journal is not checked.
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();
@@ -318,8 +318,8 @@ public final class FeedReader {
    * Notifies this reader that a group has reported new writes or a new watermark. Every write
    * causes such a notification for all readers of the affected feeds, so this method avoids
    * needless work. It does nothing if the consumer is not waiting for entries. It also does nothing
-   * if the fetch of the {@link #awaited} cursor is still queued behind other fetches, because the
-   * reply to that fetch will advance the reader anyway.
+   * if the {@link #awaited} cursor is empty and its fetch is still queued behind other fetches,
+   * because the reply to that fetch will advance the reader anyway.
    */
   void wake() {
     if (demand != null && (awaited == null || !awaited.awaitsTurn())) {
@@ -358,9 +358,9 @@ public final class FeedReader {
   /**
    * Starts a pause after a group has reported new writes, if the consumer requests a pause.
    *
-   * <p>A report is a group's reply to the long poll of its {@link GroupWatch}. No new poll is sent
-   * while all live readers of the group on this node are paused, so the writes of a whole pause can
-   * arrive in one report.
+   * <p>A report is a group's reply to the long poll of its {@link GroupWatch}, if that reply
+   * concerns a reader on this node. No new poll is sent while all live readers of the group on this
+   * node are paused, so the writes of a whole pause can arrive in one report.
    *
    * <p>For example, groups A and B both commit writes during a pause. When the pause ends, both are
    * polled. A replies first, which starts the next pause, so B's reply arrives during that next
@@ -409,9 +409,8 @@ public final class FeedReader {
   }
 
   /**
-   * Requests what the merge needs in order to continue, or completes a current query that has no
-   * entries left. Entries and higher watermarks are requested at the same time, which saves a round
-   * trip.
+   * Requests what the merge needs in order to continue, or completes a query that has reached its
+   * end. Entries and higher watermarks are requested at the same time, which saves a round trip.
    */
   private void requestMore() {
     var next = nextCursor();
@@ -427,8 +426,8 @@ public final class FeedReader {
     behindSinceMillis = Math.min(behindSinceMillis, readers.host.currentTimeMillis());
     for (var cursor : cursors) {
       cursor.refill(cursor == next);
-      // Raise the watermark only as far as the pending entries require, because the group may have
-      // to commit a write through Raft before it can promise a higher watermark.
+      // Raise the watermark only up to pendingTo, the upper bound for the pending entries, because
+      // the group may have to commit a write through Raft before it can promise a higher watermark.
       if (cursor.group.watermark() < pendingTo) {
         cursor.group.raiseWatermark(pendingTo, this);
       }

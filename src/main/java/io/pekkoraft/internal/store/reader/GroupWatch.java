@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
  * all events with one tag. A cursor is <em>live</em> if its query keeps waiting for new entries.
  *
  * <p>If each live query polled the group, even idle queries would cause load. Instead, while the
- * node has live readers, this class keeps a <em>watch</em> pending: a long-poll request that the
- * group's writer (the actor on the leader's node that handles the group's requests) holds until the
- * next write, or for a limited time. For a feed that has not changed, the response only advances
- * the group's <em>watermark</em>, the offset (a position in the order of all writes) at or below
- * which the group will commit no further write.
+ * node has live readers, this class normally keeps a <em>watch</em> pending: a long-poll request
+ * that the group's writer (the actor on the leader's node that handles the group's requests) holds
+ * until the next write, or for a limited time. For a feed that has not changed, the response only
+ * advances the group's <em>watermark</em>, the offset (a position in the order of all writes) at or
+ * below which the group will commit no further write.
  *
- * <p>The watch lists the feeds of the live cursors as <em>subscriptions</em>. Only a write to one
- * of these feeds then ends the wait, and the response can include the new entries. An event
- * therefore usually costs one request, and only on the nodes that read the event.
+ * <p>The watch lists the feeds of the live cursors as <em>subscriptions</em>. Normally, only a
+ * write to one of these feeds then ends the wait early, and the response can include the new
+ * entries. An event therefore usually costs one request, and only on the nodes that read the event.
  *
  * <p>A node may have too many live cursors to list them all in each request. The writer then
- * responds after any write, and reports the <em>topics</em> of the write (hashes of its tags,
- * entity types and persistence ids). Cursors that have one of these topics but no subscription
- * fetch the new entries themselves.
+ * responds after any write, and reports the <em>topics</em> of the write (for example, hashes of
+ * its tags, entity type and persistence id). Cursors that have one of these topics but no
+ * subscription fetch the new entries themselves.
  */
 final class GroupWatch {
 
@@ -71,7 +71,7 @@ final class GroupWatch {
   private long unrelated;
 
   /**
-   * The offset of the group's last write that has been reported to this node. The cursors have been
+   * The offset of the group's last write, as far as this class knows. The cursors have been
    * notified of the writes up to this offset, so the next watch asks only about later writes.
    */
   private long lastOffset;
@@ -85,8 +85,9 @@ final class GroupWatch {
   private long wantedWatermark;
 
   /**
-   * True while a watch for the next write is pending. The flag is also true during the delay
-   * between two watches, so that a new reader does not start a second watch.
+   * True while a watch for the next write is pending, not counting a {@linkplain #isSuperseded
+   * superseded} watch. The flag is also true during the delay between two watches, so that a new
+   * reader does not start a second watch.
    */
   private boolean isAwaitingWrite;
 
@@ -140,8 +141,8 @@ final class GroupWatch {
   }
 
   /**
-   * Sends a watch unless one is already pending. Called when a reader's pause (see {@link
-   * #offerPause}) has ended, because no watch is sent while all live readers are paused.
+   * Sends a watch unless one is already pending or scheduled. Called when a reader's pause (see
+   * {@link #offerPause}) has ended, because no watch is sent while all live readers are paused.
    */
   void resume() {
     if (!isAwaitingWrite) {
@@ -151,8 +152,9 @@ final class GroupWatch {
 
   /**
    * Lets the consumer of each live query, such as a projection, pause the query's reader (see
-   * {@link ReadPacing}). The entries that are written during the pause are read together afterward,
-   * instead of causing a request for each write. Such a pause is unrelated to {@link #PAUSE}.
+   * {@link ReadPacing}). The entries that are written during the pause are normally read together
+   * afterward, instead of causing a request for each write. Such a pause is unrelated to {@link
+   * #PAUSE}.
    *
    * <p>A consumer may pause its reader even if the feeds of its query have not changed. One watch
    * serves all live readers, so this class keeps sending watches unless all of them pause.
@@ -236,8 +238,8 @@ final class GroupWatch {
    * of all groups in offset order, so before it delivers an entry it must know that this group will
    * commit no earlier write.
    *
-   * <p>The reader is woken after the next response from the group, even if the watermark is still
-   * below {@code offset} at that point.
+   * <p>The reader is woken when the next response to a watch is processed, even if the watermark is
+   * still below {@code offset} at that point.
    */
   void raiseWatermark(long offset, FeedReader reader) {
     awaitingWatermark.add(reader);

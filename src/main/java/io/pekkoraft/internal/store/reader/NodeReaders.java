@@ -39,9 +39,9 @@ public final class NodeReaders {
 
   /**
    * The limit on concurrent fetches (requests for a page of entries) for all event groups together.
-   * Each group has its own share of the limit, so that a group without a quorum cannot block the
-   * fetches from the other groups. A share is at least {@link #MIN_FETCHES_PER_GROUP}, so the total
-   * can exceed the limit.
+   * Each group has its own share of the limit, so that a group without a quorum cannot use up the
+   * whole limit at the expense of the other groups. A share is at least {@link
+   * #MIN_FETCHES_PER_GROUP}, so the total can exceed the limit.
    */
   private static final int MAX_FETCHES = 16;
 
@@ -118,8 +118,8 @@ public final class NodeReaders {
    * Opens a reader that, unlike an ordinary reader, also delivers deleted events that the store has
    * retained because a projection has not processed them yet.
    *
-   * <p>If deleted events were physically removed from the store before the reader read them, the
-   * reader has found a <em>gap</em>.
+   * <p>A <em>gap</em> means that deleted events that the reader needs were physically removed from
+   * the store before the reader read them.
    *
    * @param removedTo maps each feed (such as one tag) to the offset that is described at {@link
    *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}. The offset is 0 for a feed that

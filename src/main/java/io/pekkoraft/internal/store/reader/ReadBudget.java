@@ -21,7 +21,7 @@ final class ReadBudget {
   private final long maxBufferedBytes;
 
   /**
-   * The size limit of a fetched page, in bytes. It is chosen so that the maximum number of
+   * The normal size limit of a fetched page, in bytes. It is chosen so that the maximum number of
    * concurrent fetches fits in half of the budget.
    */
   private int maxPageBytes;

@@ -6,10 +6,10 @@ import org.apache.pekko.stream.Attributes;
 /**
  * A stream attribute that lets a consumer pause its live query each time the store notifies the
  * query of new writes, so that the consumer receives events in batches. Events that are written
- * during the pause stay in the store, and the query reads them together afterwards instead of
- * sending a request for each write.
+ * during the pause normally stay in the store, and the query reads them together afterwards instead
+ * of sending a request for each write.
  *
- * <p>A projection adds this attribute to its source, and the query inside the source passes the
+ * <p>A projection can add this attribute to its source, and the query inside the source passes the
  * attribute to its {@link FeedReader}.
  */
 public interface ReadPacing extends Attributes.Attribute {

@@ -21,8 +21,8 @@ public record BatchPosition(long group, long batch, long digest) {
 
   /**
    * Returns this position, with the group id replaced by {@code id} if the position is before the
-   * first batch. A replica stores the id of its group only with its first batch, so the position of
-   * an empty replica has no id.
+   * first batch. A replica stores the id of its group only with its first batch, so the stored
+   * position of an empty replica has no id.
    */
   public BatchPosition orStartOf(long id) {
     return batch == 0 ? new BatchPosition(id, batch, digest) : this;

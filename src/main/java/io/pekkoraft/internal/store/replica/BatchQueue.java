@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
  * Holds the batches that have been applied from the Raft log, but have not yet been written to the
  * database of a {@link Replica}. A batch is an atomic set of puts and deletes that a Raft group has
  * committed. The queue lets the replica's peer (its member of the Raft group) apply batches without
- * waiting for the disk. While the queue is full, the peer pauses, which bounds the memory for the
- * batches. This class is thread-safe.
+ * waiting for the disk. While the queue is full, the peer applies no further batches, which bounds
+ * the memory for the batches. This class is thread-safe.
  */
 final class BatchQueue {
   /** The approximate number of heap bytes that a queued batch uses in addition to its mutations. */

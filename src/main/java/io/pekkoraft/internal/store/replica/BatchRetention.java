@@ -40,8 +40,9 @@ final class BatchRetention {
   }
 
   /**
-   * Returns the number of the last batch that neither the archive nor a checkpoint needs, or {@code
-   * Long.MAX_VALUE} if no batches have to be retained.
+   * Returns the number of the last batch that neither the archive nor a checkpoint needs. Returns
+   * {@code Long.MAX_VALUE} if the replica is not retaining batches for the archive or for any
+   * checkpoint (see {@link #hasReaders}).
    */
   long unneededThrough() {
     var forArchive = limits.archiveBytes() > 0 ? archivedThrough : ALL;
@@ -49,9 +50,10 @@ final class BatchRetention {
   }
 
   /**
-   * Stops retaining the existing batches for the checkpoints, or for the archive, if the retained
-   * batches exceed the respective limit. Returns true in that case, and the caller should then
-   * delete the batches that are no longer needed.
+   * Stops retaining the existing batches for the checkpoints if the retained batches exceed the
+   * limit for checkpoints. Otherwise, this method stops retaining them for the archive if they
+   * exceed the archive's limit and none of them counts as archived. Returns true in either case,
+   * and the caller should then delete the batches that are no longer needed.
    */
   boolean giveUpIfTooLarge(RetainedBatches backlog, long lastBatch) {
     if (checkpoints.retainedAfter().isPresent() && backlog.bytes() > limits.checkpointBytes()) {

@@ -50,8 +50,8 @@ final class BatchWaiters {
   }
 
   /**
-   * Records that {@code batch} is now the last stored batch, which new reads can see, and completes
-   * the futures that were waiting for this batch or an earlier one.
+   * Records that new reads can see the batches up to {@code batch}, which is normally the last
+   * stored batch, and completes the futures that were waiting for this batch or an earlier one.
    */
   void stored(long batch) {
     lastStored = batch;

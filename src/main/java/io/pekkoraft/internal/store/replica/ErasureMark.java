@@ -28,9 +28,10 @@ final class ErasureMark {
   private Optional<Instant> oldest;
 
   /**
-   * The time of the oldest deletion since the latest erasure started (or since the database was
-   * opened). That erasure does not cover these deletions, so this time becomes the mark when the
-   * erasure completes.
+   * The mark for only those deletions that were recorded since the latest erasure started (or since
+   * the database was opened). It is normally the time of the oldest of these deletions. The latest
+   * erasure does not cover them, so this value becomes the database's mark when that erasure
+   * completes.
    */
   private Optional<Instant> later = Optional.empty();
 

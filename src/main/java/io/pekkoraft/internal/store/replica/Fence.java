@@ -41,7 +41,7 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   /**
    * Returns the number of the last batch that was accepted in or before the given epoch. The result
    * is final unless that epoch is the current one. Returns empty if the epoch has not started yet
-   * or is no longer remembered, which is the case once more than 8 later epochs have started.
+   * or is no longer remembered, for example because more than 8 later epochs have started.
    */
   public OptionalLong lastBatchOf(long writerEpoch) {
     var age = epoch - writerEpoch;

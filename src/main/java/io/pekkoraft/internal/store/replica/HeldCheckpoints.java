@@ -41,7 +41,7 @@ final class HeldCheckpoints {
 
   /**
    * Maps the id of a checkpoint to the number of a batch that the checkpoint includes. The replica
-   * retains the later batches for as long as the id is in this map.
+   * normally retains the later batches for as long as the id is in this map.
    */
   private final Map<Long, Long> retainedAfter = new TreeMap<>();
 
@@ -175,7 +175,7 @@ final class HeldCheckpoints {
 
   /**
    * Returns the number of the batch after which the replica must retain batches for its
-   * checkpoints, or empty if no checkpoint needs retained batches.
+   * checkpoints, or empty if the replica is not retaining batches for any checkpoint.
    */
   synchronized Optional<Long> retainedAfter() {
     return retainedAfter.values().stream().reduce(Math::min);

@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps handles open on behalf of clients on other nodes, which refer to them by id. A handle is
- * typically a read-only view of a database as of one moment. For example, the scrub (the background
- * check of stored data) keeps a {@link PinnedHandle} open while it compares replicas.
+ * Keeps handles open on behalf of clients, which may be on other nodes and refer to the handles by
+ * id. A handle is typically a read-only view of a database as of one moment. For example, the scrub
+ * (the background check of stored data) keeps a {@link PinnedHandle} open while it compares
+ * replicas.
  *
  * <p>A client may crash at any time, and an open read handle keeps deleted data on disk, which uses
  * space and delays its erasure (the removal of its bytes from the files). Each handle therefore has
@@ -23,7 +24,7 @@ import java.util.function.LongSupplier;
  * class is thread-safe.
  *
  * @param <V> the type of the handles, such as {@link PinnedHandle}. A handle can also stand for a
- *     pause of a group's writes, in which case closing the handle resumes the writes
+ *     pause of a group's writes, in which case closing the handle ends that pause
  */
 public final class HeldHandles<V> {
   private final Duration lease;

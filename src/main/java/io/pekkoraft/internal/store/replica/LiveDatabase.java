@@ -29,8 +29,8 @@ final class LiveDatabase {
   private final Object replicaLock;
 
   /**
-   * True once the database has been closed by {@link #retire}. From then on, exceptions from the
-   * storage engine are expected, and no longer stop the peer.
+   * True once {@link #retire} has been called to close the database. From then on, exceptions from
+   * the storage engine are expected, and no longer stop the peer.
    */
   private volatile boolean isRetired;
 
@@ -61,8 +61,8 @@ final class LiveDatabase {
   }
 
   /**
-   * Opens a read handle. If a read through the handle fails, the replica's Raft peer is stopped,
-   * unless the database has been retired.
+   * Opens a read handle. If a read through the handle fails, the Raft peer that is connected
+   * through {@code source} is stopped, unless the database has been retired.
    *
    * @param source the connection between the replica and its running Raft peer
    */
@@ -87,7 +87,7 @@ final class LiveDatabase {
   /**
    * Reads the replica's metadata record from a {@link Checkpoint} of this database, which is a copy
    * of its files as of one batch of writes. The checkpoint shares its table files with this
-   * database, so if the checkpoint is corrupt, this method also verifies the database.
+   * database, so if the read finds corrupt data, this method also verifies the database.
    */
   StoredReplica recordIn(StoreFiles files, Path checkpoint) {
     try (var engine = files.openReadOnly(checkpoint)) {

@@ -28,9 +28,9 @@ import java.util.function.Consumer;
  *   time     := twice the milliseconds since 1970, plus 1 if the time is trusted (8 bytes)
  * </pre>
  *
- * A time is trusted if the wall clocks of a majority of the nodes that store data agree with it,
- * within a tolerance, and have not recently jumped (see {@link ClockReading}). A restore to a point
- * in time relies only on trusted times to find the write at which it stops.
+ * A time is normally trusted if the wall clocks of a majority of the nodes that store data agree
+ * with it, within a tolerance, and have not recently jumped (see {@link ClockReading}). A restore
+ * to a point in time relies only on trusted times to find the write at which it stops.
  */
 public record Mutations(Bytes bytes) {
   /** The number of bytes that a serialized mutation uses in addition to its key and value. */
@@ -46,12 +46,13 @@ public record Mutations(Bytes bytes) {
    * can stop between two writes of the same batch. A write marker changes no data.
    *
    * <p>An offset is a position in the order of all writes to the event store. Each write has at
-   * least one offset, and a write of several events has one for each event. Individual puts and
-   * deletes have no offsets.
+   * least one offset, and a write of several events has at least one for each event. Individual
+   * puts and deletes have no offsets.
    *
    * @param first the first offset of the write
    * @param last the last offset of the write
-   * @param time the clock reading from which the events of the write received their timestamp
+   * @param time the clock reading from which the events of the write normally received their
+   *     timestamp
    */
   public record WriteMarker(long first, long last, ClockReading time) {
     public static final int BYTES = OVERHEAD + 3 * Long.BYTES;

@@ -69,8 +69,8 @@ record NativeMemory(long limit, long heap) {
    * least 16 MiB.
    *
    * @param budget the value of {@code pekko-raft.memory-budget}, in bytes
-   * @param isAuto true if the budget was computed automatically, in which case it is reduced to fit
-   *     the memory limit. A budget that the operator has set is not reduced
+   * @param isAuto true if the budget was computed automatically, in which case it may be reduced to
+   *     fit the memory limit. A budget that the operator has set is not reduced
    */
   long bytesFor(long budget, boolean isAuto) {
     var fitting = (limit - neededWith(0)) / OVERHEAD_FACTOR;
@@ -82,8 +82,8 @@ record NativeMemory(long limit, long heap) {
   }
 
   /**
-   * Returns a warning that tells the operator what to change if the process may exceed its memory
-   * limit when RocksDB is given {@code bytes} bytes. Returns empty if the process fits.
+   * Returns a warning that tells the operator what to change if the process is estimated to exceed
+   * its memory limit when RocksDB is given {@code bytes} bytes. Returns empty otherwise.
    */
   Optional<String> warning(long bytes) {
     var missing = neededWith(bytes) - limit;

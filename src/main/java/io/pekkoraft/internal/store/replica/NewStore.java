@@ -16,10 +16,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The database of a replica that is being prepared for a node that has never run. A restore, or a
- * standby (a restore that keeps following the archive, which is the continuous backup), fills the
- * database and then turns it into a replica with {@link #adoptAs}. Until then, the database can be
- * in any directory on the node's disk, and does not have its final group id and peer id.
+ * The database of a replica that is being prepared, normally for a node that has never run. A
+ * restore, or a standby (a restore that keeps following the archive, which is the continuous
+ * backup), fills the database and then normally turns it into a replica with {@link #adoptAs}.
+ * Until then, the database can be in any directory on the node's disk, and does not have its final
+ * group id and peer id.
  *
  * <p>This class is thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the
  * disk fails.

@@ -205,8 +205,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns the replicas that have a directory on disk or on which a peer has been started (see
-   * {@link Replica#isAttached}), sorted by name. This method blocks.
+   * Returns the replicas that have a directory on disk or have a peer, sorted by name. A peer that
+   * has stopped counts too (see {@link Replica#isAttached}). This method blocks.
    */
   public List<Replica> replicas() {
     var onDisk =
@@ -238,8 +238,8 @@ public final class NodeStore implements Extension, AutoCloseable {
    * Estimates the cost of one full pass of the scrub, in bytes. The scrub is limited to a number of
    * bytes per second on each node, and this cost counts toward that limit. This method blocks.
    *
-   * <p>In a cluster, the scrub checks each local replica in two ways. First, it verifies the
-   * checksums of the replica's files, which costs their size. Second, it compares the replica's
+   * <p>In a cluster, the scrub normally checks each local replica in two ways. First, it verifies
+   * the checksums of the replica's files, which costs their size. Second, it compares the replica's
    * data with the group's replicas on other nodes, which costs the uncompressed size plus {@link
    * PinnedHandle#KEY_COST} for each key. The second cost is counted {@code compared} times, because
    * the other nodes run their own comparisons, and may each ask this node to read the same data.
@@ -309,8 +309,8 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Opens a read handle on the current data of a replica. The handle also collects the batches that
-   * the replica stores afterward, so that the scrub can compare the replica with others as of a
-   * later batch. See {@link Replica#pinAndRecord}.
+   * the replica stores afterward, up to a size limit, so that the scrub can compare the replica
+   * with others as of a later batch. See {@link Replica#pinAndRecord}.
    */
   public PinnedHandle pinAndRecord(String group, PeerId peer) {
     return replica(group, peer).pinAndRecord();
@@ -351,9 +351,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Makes the replicas retain their batches until the archive (the continuous backup) has stored
-   * them. Call this method before the store is opened, because otherwise the store deletes the
-   * batches that were retained before the restart.
+   * Makes the replicas retain their batches for the archive (the continuous backup), normally until
+   * it has stored them. Call this method before the store is opened, because otherwise the store
+   * may delete the batches that were retained before the restart.
    *
    * @param maxBytes the size limit of the batches that are retained for the archive, for all
    *     replicas together
@@ -371,8 +371,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Returns the position of the last batch that a peer has applied, or empty if the peer is not
-   * running on this node. See {@link Replica#position}.
+   * Returns the position of the last batch that a peer has applied, or empty unless the peer is
+   * running on this node as a member of a group. See {@link Replica#position}.
    */
   public Optional<BatchPosition> position(String group, PeerId peer) {
     return replica(group, peer).position();
@@ -380,8 +380,8 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /**
    * Returns a page of the retained batches that follow a position. The group id in the position
-   * selects the replica. The page is empty if no replica on this node retains the next batch. See
-   * {@link Replica#batchesAfter}.
+   * selects the replica. The page is empty if, for example, no replica on this node retains the
+   * next batch. See {@link Replica#batchesAfter}.
    */
   public RetainedBatches.Page backlog(BatchPosition after, int maxBytes) {
     return replicas.values().stream()

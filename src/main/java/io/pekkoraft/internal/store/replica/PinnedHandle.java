@@ -31,14 +31,15 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PinnedHandle implements AutoCloseable {
   /**
-   * The size limit of a page, in bytes, which bounds the memory that one read needs. The last value
-   * of a page may exceed the limit.
+   * The size limit, in bytes, of a page of keys and values that is read into memory at once. The
+   * last value of a page may exceed the limit.
    */
   public static final int PAGE_BYTES = 256 << 10;
 
   /**
-   * The total size of the recorded batches at which a handle stops recording. A comparison that
-   * needs a later batch fails and has to be repeated.
+   * The total size of the recorded batches at which a handle stops recording. The handle cannot be
+   * read as of a batch that is stored after recording has stopped, so a comparison that needs such
+   * a batch may have to be repeated.
    */
   private static final long MAX_RECORDED_BYTES = 16 << 20;
 
@@ -123,8 +124,9 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Returns true if the data was copied from another replica, and the scrub has not yet checked it
-   * and found it correct. See {@link StoredReplica#isCopy}.
+   * Returns true if the data was copied from another replica and, at the time when this handle was
+   * opened, the scrub had not yet confirmed that the data is correct. See {@link
+   * StoredReplica#isCopy}.
    */
   public boolean isCopy() {
     return handle.stored().isCopy();
@@ -187,8 +189,8 @@ public final class PinnedHandle implements AutoCloseable {
 
   /**
    * Returns the digest of up to about {@code maxBytes} of keys and values, starting at {@code
-   * from}, as they were after {@code batch}. The method holds only about {@link #PAGE_BYTES} of
-   * this data in memory at a time.
+   * from}, as they were after {@code batch}. Apart from the recorded changes, the method holds only
+   * about {@link #PAGE_BYTES} of this data in memory at a time.
    *
    * @throws StoreException if {@code batch} is neither the handle's last batch nor a recorded
    *     batch, or if the disk fails

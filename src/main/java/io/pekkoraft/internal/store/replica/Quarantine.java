@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * directory and continues with an empty database. The replica's peer (its member of the Raft group)
  * keeps its Raft log and its votes. The peer detects that the empty database lacks the writes that
  * its Raft snapshot covers, and copies the data from another node. The damaged files are not
- * deleted at that point, because the other replicas may be damaged too. A background job deletes
- * them once the group has a quorum of healthy replicas and the local replica has been copied again.
- * If disk space is short, the job does not wait for the copy.
+ * deleted at that point, because the other replicas may be damaged too. A background job normally
+ * deletes them once the group has a quorum of healthy replicas and the local replica has been
+ * copied again. If disk space is short, the job does not wait for the copy.
  *
  * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
  * that its data differs from the majority of the replicas. Such a database has valid checksums and
@@ -55,8 +55,8 @@ public final class Quarantine {
    *
    * @param name the path of the database relative to the data directory (which holds the node's
    *     data), such as {@code state/events-0.p1/damaged-17}
-   * @param isOutvoted true if the database's data differs from the majority of the replicas and the
-   *     database has not been released for deletion
+   * @param isOutvoted true if the database's data was found to differ from the majority of the
+   *     replicas, and the database has not been released for deletion
    * @param reason why the database was marked as damaged
    * @param bytes the total size of the database's files
    */
@@ -182,8 +182,9 @@ public final class Quarantine {
   }
 
   /**
-   * Releases all outvoted databases (those whose data differs from the majority), so that they can
-   * be deleted like any other damaged database. Returns the names of the released databases.
+   * Releases all outvoted databases (those whose data was found to differ from the majority), so
+   * that they can be deleted like any other damaged database. Returns the names of the released
+   * databases.
    *
    * @param cause who or what releases the databases, for the log message. For example, "An
    *     operator"

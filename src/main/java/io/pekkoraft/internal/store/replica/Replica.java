@@ -42,12 +42,12 @@ import java.util.function.Supplier;
  *
  * <p><b>Retained batches.</b> Normally the database keeps only the data that results from a batch.
  * It also keeps (<em>retains</em>) the batch itself while the archive (the continuous backup) or
- * the receiver of a checkpoint still needs that batch.
+ * the receiver of a checkpoint still needs that batch, up to a size limit.
  *
  * <p><b>Failures.</b> A failed write is treated like a crash: the peer stops, and the next use
  * reopens the database. If the database is damaged and the group has replicas on other nodes, the
- * database is then moved to the {@link Quarantine}. The other replicas of this node are not
- * affected.
+ * database is then normally moved to the {@link Quarantine}. The other replicas of this node are
+ * not affected.
  *
  * <p><b>Locking.</b> The lock is held during I/O, so the peer's actor never acquires it. Reads,
  * flushes, compactions and the file operations for checkpoints run without the lock.
@@ -80,7 +80,7 @@ public final class Replica implements ReplicaStore {
   private final BatchRetention retention;
 
   /**
-   * The open read handles that record each stored batch, so that replicas can be compared at the
+   * The open read handles that record newly stored batches, so that replicas can be compared at the
    * same batch. See {@link #pinAndRecord}.
    */
   private final List<PinnedHandle> recordingHandles = new ArrayList<>();
@@ -111,11 +111,11 @@ public final class Replica implements ReplicaStore {
    * @param onDropped schedules an erasure of deleted data from the node's files (see {@link
    *     DroppedReplicas#add}). A database's data can outlast the database in the Raft write-ahead
    *     log, in checkpoints and in the quarantine, so the erasure covers these files too. The
-   *     callback is called when a database is discarded or quarantined, and when a copy from
-   *     another node starts. The first argument is the pending erasure of that database or copy, if
-   *     any. The second is true if the database may have fallen behind its group and missed
-   *     deletions. Those deletions may be old if the node was down, so a node that has just started
-   *     then begins the erasure within minutes, instead of waiting the usual half of {@code
+   *     callback is called, for example, when a database is discarded or quarantined, and when a
+   *     copy from another node starts. The first argument is the pending erasure of that database
+   *     or copy, if any. The second is true if the database may have fallen behind its group and
+   *     missed deletions. Those deletions may be old if the node was down, so a node that has just
+   *     started then begins the erasure within minutes, instead of waiting the usual half of {@code
    *     event-store.erase-within}
    */
   record Shared(
@@ -284,7 +284,8 @@ public final class Replica implements ReplicaStore {
   // The peer and its batches.
 
   /**
-   * Returns a new binding for a peer that is starting on this replica. This method does not block.
+   * Returns a new binding, normally for a peer that is starting on this replica. This method does
+   * not block.
    */
   ReplicaBinding attach() {
     var created =
@@ -298,8 +299,8 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Returns true if a peer has been started on this replica, and the replica has not been deleted
-   * or closed since. The peer may have stopped. This method does not block.
+   * Returns true if {@link #attach} has been called, normally for a starting peer, and the replica
+   * has not been deleted or closed since. The peer may have stopped. This method does not block.
    */
   boolean isAttached() {
     return binding.isPresent();
@@ -572,9 +573,9 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Creates a checkpoint that includes all batches that the peer has applied. The replica retains
-   * the later batches until the checkpoint is deleted, or until they exceed the size limit of
-   * {@link BatchRetention}. The checkpoint's files survive the removal of this replica, but are
-   * deleted if the replica's database is moved to the quarantine.
+   * the later batches until the checkpoint is deleted, or until the total size of the retained
+   * batches exceeds the limit of {@link BatchRetention}. The checkpoint's files survive the removal
+   * of this replica, but are deleted if the replica's database is moved to the quarantine.
    */
   public Checkpoint createCheckpoint(Checkpoint.Purpose purpose) {
     var source = binding();
@@ -636,8 +637,8 @@ public final class Replica implements ReplicaStore {
   // Copying the data from another replica.
 
   /**
-   * Starts or resumes copying a checkpoint of another replica to this node. This replica's data is
-   * unchanged until {@link #switchToCopy} is called.
+   * Starts or resumes copying a checkpoint of another replica to this node. The copy does not
+   * change this replica's data until {@link #switchToCopy} is called.
    */
   public UnfinishedCopy beginCopy(Checkpoint checkpoint) {
     return locked(
@@ -904,7 +905,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Deletes the checkpoints and retained batches that are no longer needed. If a large amount of
-   * retained batches has been deleted, this method also runs a compaction to free their disk space.
+   * retained batches has been deleted at once, this method also runs a compaction to free their
+   * disk space.
    */
   void deleteUnneeded() {
     releaseAndDelete();
@@ -914,8 +916,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Compacts the data to free the disk space of deleted keys, if there may be any, and returns true
-   * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
-   * keeps the old table files, so compacting would only double the disk usage.
+   * if it ran a compaction. This method starts no compaction while a checkpoint exists, because the
+   * checkpoint keeps the old table files, so compacting would only double the disk usage.
    *
    * @param isUrgent true if the disk is nearly full. The database knows only of the deletions since
    *     it was opened, and normally only those cause a compaction. An urgent call also compacts
@@ -985,8 +987,8 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Disconnects the peer and fails the current latch and all waiting readers, so that neither the
-   * peer nor those readers can use this replica afterwards.
+   * Disconnects the peer and fails the current latch, so that no existing run of the peer can write
+   * or read afterwards. All waiting readers fail too.
    */
   private void detach() {
     checkLocked();

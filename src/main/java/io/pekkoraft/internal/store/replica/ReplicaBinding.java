@@ -40,8 +40,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   /**
    * Records whether this run of the peer has failed and must stop. The run fails when the database
-   * fails. It also fails after errors that do not require reopening the database, such as a failed
-   * read.
+   * fails. It can also fail after errors that do not require reopening the database, such as a
+   * failed read.
    */
   private final FailureLatch failure = new FailureLatch();
 
@@ -147,8 +147,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   /**
    * Returns true if a queued batch is the next batch to store. Returns false for a replayed batch
-   * that is already stored, and after a failure. If the stored data does not result from this
-   * peer's log, the method fails this run.
+   * that is already stored, and after a failure. If the method finds that the stored data does not
+   * result from this peer's log, it fails this run.
    *
    * @param applied the group's fence after the queued batch
    * @param stored the replica's metadata record, which describes the data before the queued batch
@@ -266,7 +266,7 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   /**
    * Stores the queued batches and returns the replica's metadata record. Throws a {@link
-   * StoreException} if this run has failed or the data belongs to another group.
+   * StoreException} if this run has failed, for example because the data belongs to another group.
    */
   StoredReplica stored() {
     requireWorking();
@@ -292,8 +292,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   public void flush() {
     requireWorking();
     replica.flush();
-    // Check again, because this run may have failed during the flush. Its queued batches are then
-    // not stored, so the flush must not report success.
+    // Check again, because this run may have failed during the flush. Its queued batches may then
+    // not have been stored, so the flush must not report success.
     requireWorking();
   }
 
@@ -364,8 +364,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   /**
    * Returns the reason why writes that add data must be rejected, or empty if these writes are
-   * allowed. They are rejected while the group cannot currently form a quorum without a voter whose
-   * disk is nearly full. See {@link ReplicaStore#writeRefusal}.
+   * allowed. They are rejected while this peer, as the leader, finds that the group cannot form a
+   * quorum without a voter whose disk is nearly full. See {@link ReplicaStore#writeRefusal}.
    */
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)

@@ -8,7 +8,7 @@ import java.util.Optional;
  * Copies the data of a replica on this node from another node. The Raft snapshot of an event group
  * (a Raft group that stores a share of the entities) contains none of that data, but identifies the
  * last applied batch of writes. A replica that is new or too far behind to catch up from the log
- * therefore needs such a copy before it can install the leader's snapshot.
+ * therefore normally needs such a copy before it can install the leader's snapshot.
  *
  * <p>Implementations are thread-safe and never block.
  */

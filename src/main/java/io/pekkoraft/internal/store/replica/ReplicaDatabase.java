@@ -39,10 +39,7 @@ final class ReplicaDatabase implements AutoCloseable {
   private StoredReplica record;
   private boolean hasNewDeletions;
 
-  /**
-   * True if keys may have been deleted before the database was opened, and no compaction has freed
-   * their space since.
-   */
+  /** True if the database may still hold keys that were deleted before it was opened. */
   private boolean hasOldDeletions = true;
 
   private boolean hasLargeRelease;
@@ -163,8 +160,8 @@ final class ReplicaDatabase implements AutoCloseable {
   }
 
   /**
-   * Returns true if so many retained batches have been deleted that their key space should be
-   * compacted, and resets that state. If the result is true, the caller must run the compaction.
+   * Returns true if so many retained batches have been deleted at once that their key space should
+   * be compacted, and resets that state. If the result is true, the caller must run the compaction.
    */
   boolean takeLargeRelease() {
     var isDue = hasLargeRelease;

@@ -36,15 +36,15 @@ public interface ReplicaStore {
 
   /**
    * Returns a future that completes, with the number of the last stored batch, as soon as new read
-   * handles include {@code batch}. The future fails if the replica is deleted or closed first.
-   * Cancel the future to stop waiting.
+   * handles include {@code batch}. The future fails if the replica is deleted or closed during the
+   * wait. Cancel the future to stop waiting.
    */
   CompletableFuture<Long> whenStored(long batch);
 
   /**
    * Returns the reason why the group's writer (the actor that serves requests on the leader's node)
    * must reject writes that add data, or empty if these writes are allowed. There is a reason only
-   * while the disk of a voter is nearly full. This method does not block.
+   * while the leader considers the disk of a voter to be nearly full. This method does not block.
    */
   Optional<String> writeRefusal();
 

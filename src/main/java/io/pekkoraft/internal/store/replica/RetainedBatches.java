@@ -17,9 +17,9 @@ import java.util.stream.LongStream;
  * <p>The replica's data reflects only the latest state, and the Raft log is compacted frequently.
  * However, the archive (the continuous backup) needs every change, and the receiver of a {@link
  * Checkpoint} (a copy of the database's files) needs the changes after the checkpoint in order to
- * catch up. While such a reader exists, each batch is therefore also stored here, in the same
- * atomic write as its data. A batch is kept until no reader needs it, or until the retained batches
- * exceed a size limit. {@link BatchRetention} makes these decisions.
+ * catch up. While such a reader exists, each batch is therefore normally also stored here, in the
+ * same atomic write as its data. A batch is kept until no reader needs it, or until the retained
+ * batches exceed a size limit. {@link BatchRetention} makes these decisions.
  *
  * <p>For example, suppose that the archive ends with batch 900, a checkpoint was created at batch
  * 880, and the replica is at batch 930. Batches 881 to 930 are then retained. When the checkpoint
@@ -146,10 +146,10 @@ public final class RetainedBatches {
   }
 
   /**
-   * Returns true if a retained batch up to and including {@code batch} contains a write, which is
-   * recognized by its {@link Mutations.WriteMarker}. Such a batch may still hold data that the
-   * application has since deleted, so erasing deleted data from the disk must wait until the batch
-   * is no longer retained.
+   * Returns true if a retained batch up to and including {@code batch} contains a {@link
+   * Mutations.WriteMarker}, which marks the end of a write. Such a batch may still hold data that
+   * the application has since deleted, so erasing deleted data from the disk must wait until the
+   * batch is no longer retained.
    */
   static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var writeMarkers = new ArrayList<Mutations.WriteMarker>();

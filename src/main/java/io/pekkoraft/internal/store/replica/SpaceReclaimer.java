@@ -12,16 +12,17 @@ import org.slf4j.LoggerFactory;
  * Decides when to compact the databases of a node's replicas in order to free the disk space of
  * deleted data.
  *
- * <p>An LSM tree such as RocksDB frees deleted data only when new writes trigger a compaction.
- * Without explicit compactions, an idle node would never free that space, and neither would a node
- * that rejects writes because its disk is full. This class is not thread-safe.
+ * <p>An LSM tree such as RocksDB normally frees deleted data only when new writes trigger a
+ * compaction. Without explicit compactions, an idle node might never free that space, and the same
+ * applies to a node that rejects writes because its disk is full. This class is not thread-safe.
  */
 final class SpaceReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
 
   /**
-   * The ratio of the pause after a compaction to the duration of the compaction. While the disk has
-   * enough space, this limits the compactions for deleted data to about 1% of the time.
+   * The pause after a compaction for deleted data lasts at least this many times as long as that
+   * compaction. While the disk has enough space, the pauses limit these compactions to about 1% of
+   * the time.
    */
   private static final int PAUSE_FACTOR = 100;
 

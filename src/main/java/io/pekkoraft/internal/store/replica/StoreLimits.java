@@ -49,9 +49,9 @@ final class StoreLimits {
   }
 
   /**
-   * Returns the maximum size, in bytes, of a replica's queued batches. The batches result from
-   * applying the entries of the replica's Raft log, so applying pauses while the queue has this
-   * size.
+   * Returns the size, in bytes, at which a replica's queue of batches is full. The batches result
+   * from applying the entries of the replica's Raft log, so applying pauses while the queue is
+   * full.
    */
   long queueBytes() {
     return Math.max(1, shareOf(environment.maxQueuedBytes()));
@@ -68,8 +68,8 @@ final class StoreLimits {
   /**
    * Returns the maximum size, in bytes, of the batches that a replica retains for its checkpoints.
    * The limit is the current spare disk space, but at least {@link #MIN_CHECKPOINT_BACKLOG_BYTES}.
-   * The spare space shrinks as the retained batches grow, so the limit is reached when they use
-   * half of the space that was originally spare.
+   * The spare space shrinks as the retained batches grow, so the limit is normally reached when
+   * they use about half of the space that was originally spare.
    */
   long checkpointBytes() {
     return Math.max(MIN_CHECKPOINT_BACKLOG_BYTES, environment.spareBytes().getAsLong());

@@ -18,8 +18,8 @@ import java.util.TreeMap;
  * The metadata record of a replica, which is one node's copy of the data of a Raft group in the
  * event store. A group's data changes in numbered batches of puts and deletes, and this record
  * identifies the group and the last batch that the replica has stored. The record is stored in the
- * replica's database and is written atomically with the data, so it is also part of every {@link
- * Checkpoint}.
+ * replica's database and is written atomically with the data, so it is also copied with the data
+ * into a {@link Checkpoint}.
  *
  * @param fence the group's {@link Fence} (the state of its state machine) after the last stored
  *     batch

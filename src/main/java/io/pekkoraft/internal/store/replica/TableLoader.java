@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * Bulk-loads sorted pages of keys and values into the databases ({@link NewStore}s) that a restore
- * creates, one for each replica of a Raft group.
+ * creates, one for each restored replica of a Raft group.
  *
  * <p>The loader writes the pages of each group into table files (RocksDB's SST files), which the
  * databases ingest as they are. It builds each table file only once, for the group's first replica,
@@ -33,8 +33,8 @@ public final class TableLoader implements AutoCloseable {
 
   /**
    * The table file that is being built for each group, keyed by group name. Several files can be
-   * open at once, because a restore into a different set of groups than that of the backup divides
-   * each page of the backup among several groups.
+   * open at once, because a restore into a different set of groups than that of the backup may
+   * divide a page of the backup among several groups.
    */
   private final Map<String, OpenTable> open = new TreeMap<>();
 

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * The files of another replica's {@link Checkpoint} that this node has received so far. A
  * checkpoint consists of the files of a replica's database at one point in time. The directory of
  * the copy also contains the checkpoint's <em>manifest</em>, which lists those files. Once all
- * files have arrived, {@link Replica#switchToCopy} turns them into the replica's database.
+ * files have arrived, {@link Replica#switchToCopy} normally turns them into the replica's database.
  *
  * <p>A file name alone does not prove that a file is the right one: two replicas can have files
  * with the same name but different content, and a crash can leave a partial file. A file therefore

@@ -93,8 +93,7 @@ final class EmptyRanges {
 
   /**
    * Registers the start of a write, and must be called before each write. Returns true if the write
-   * must report its puts to {@link #put}, or false if there are no ranges that the write could
-   * affect.
+   * must report its puts to {@link #put}, or false if there are currently no ranges.
    */
   synchronized boolean beginWrite() {
     writesBegun++;

@@ -22,8 +22,8 @@ final class JumpingScan {
 
   /**
    * Runs one RocksDB iterator over a span (a key range) of the RocksDB snapshot that the scan
-   * reads. {@code run} returns false if the iterator aborted after {@code maxSkipped} consecutive
-   * tombstones.
+   * reads. {@code run} returns false if the iterator aborted after skipping {@code maxSkipped}
+   * consecutive entries, such as tombstones.
    */
   interface Pass {
     boolean run(Span span, int maxSkipped, BiPredicate<byte[], byte[]> visitor);

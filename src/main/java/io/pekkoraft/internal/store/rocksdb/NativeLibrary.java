@@ -13,7 +13,8 @@ import org.rocksdb.RocksDB;
  *
  * <p>By default, RocksDB unpacks the library under a new temporary name at each start, and deletes
  * the file only when the JVM exits normally. Each killed process would therefore leave 17 MB
- * behind. This class deletes the file immediately after loading it.
+ * behind. This class deletes the file immediately after loading it, if the operating system allows
+ * that.
  */
 public final class NativeLibrary {
   private static boolean loaded;
@@ -109,8 +110,9 @@ public final class NativeLibrary {
       if (adviceOnSystem(e.getCause()).isPresent()) {
         throw e;
       }
-      // Ignore the failure, because only the temporary directory is unusable. LocalFiles later
-      // loads the library with loadThrough, which uses another directory, and checks the version.
+      // Ignore the failure, because only the temporary directory is unusable. When a node later
+      // opens its store, LocalFiles loads the library with loadThrough, which uses another
+      // directory, and checks the version.
     }
   }
 

@@ -84,7 +84,7 @@ final class RocksEngine implements StorageEngine {
     this.options = disk.newOptions(isWritable);
     try {
       // Check the files before RocksDB opens the database, because with a corrupt MANIFEST, RocksDB
-      // would delete intact table files.
+      // could delete intact table files.
       files.checkBeforeOpening();
       this.db =
           isWritable
@@ -233,7 +233,7 @@ final class RocksEngine implements StorageEngine {
   public void compact(KeySpace space) {
     // For the key space BATCHES, also force a rewrite of the files in RocksDB's last level. This
     // key space holds the most recent batches of writes for readers such as the backup. The last
-    // level still contains deleted batches if a read handle needed them during an earlier
+    // level may still contain deleted batches if a read handle needed them during an earlier
     // compaction. An ordinary compaction might not rewrite its files: the keys are ascending batch
     // numbers, so new keys never fall among the deleted ones.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
@@ -247,8 +247,8 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * Rewrites all files without the deleted and overwritten data, and returns a condition that
-   * becomes true when the old files are gone.
+   * Rewrites all files without the deleted and overwritten data, unless an open read handle can
+   * still see that data. Returns a condition that becomes true when the old files are gone.
    *
    * <p>The order of the steps matters. A compaction works only on files, so the deletions are
    * flushed first. The old files may outlast this call, because RocksDB deletes a replaced table
@@ -284,8 +284,8 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * Makes RocksDB delete the files that it no longer needs. If a compaction has replaced a table
-   * file while a point lookup was still using it, RocksDB normally deletes the file only after the
+   * Makes RocksDB delete the files that it no longer needs. If a point lookup was the last user of
+   * a table file that a compaction has replaced, RocksDB normally deletes the file only after the
    * next flush or compaction, which never happens on an idle node. Disabling and re-enabling file
    * deletions makes RocksDB look for obsolete files immediately.
    *
@@ -497,8 +497,8 @@ final class RocksEngine implements StorageEngine {
     @Override
     public void scan(
         KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
-      // A scan to the end of a key space is a bulk read that reads each block only once, so it does
-      // not fill the cache.
+      // A scan to the end of a key space does not fill the cache, because it is normally a bulk
+      // read that reads each block only once.
       var end = to.isPresent() ? key(space, to.get()) : end(space);
       scan(new RocksScan(key(space, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
     }

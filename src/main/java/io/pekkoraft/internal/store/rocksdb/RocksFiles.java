@@ -62,8 +62,8 @@ final class RocksFiles {
   }
 
   /**
-   * Returns the reason that is stored in the directory's damage marker file, or empty if the
-   * directory is not marked as damaged.
+   * Returns the reason why the directory is marked as damaged, which is normally the text of its
+   * damage marker file, or empty if the directory is not marked.
    */
   private Optional<String> mark() {
     var file = directory.resolve(StorageEngine.DAMAGE_MARK);
@@ -124,9 +124,10 @@ final class RocksFiles {
 
   /**
    * Checks the directory before RocksDB opens it, and throws {@link Damaged} if it is marked as
-   * damaged, if CURRENT of an existing database is missing or names no existing MANIFEST, or if a
-   * record of the MANIFEST has a wrong length. With such corruption of CURRENT or the MANIFEST,
-   * RocksDB would either delete intact table files or report what looks like a disk failure.
+   * damaged, if it has table files but no CURRENT, if CURRENT names no existing MANIFEST, or if the
+   * check finds a MANIFEST record with a wrong length. With such corruption of CURRENT or the
+   * MANIFEST, RocksDB would either delete intact table files or report what looks like a disk
+   * failure.
    */
   void checkBeforeOpening() throws IOException {
     damage = mark();
@@ -164,8 +165,8 @@ final class RocksFiles {
 
   /**
    * Verifies the MANIFEST and the file CURRENT of an open database, and marks the database as
-   * damaged if either is corrupt. RocksDB may replace the MANIFEST during the check, so a problem
-   * counts only if the database still uses the same MANIFEST afterwards.
+   * damaged if the check finds corruption. RocksDB may replace the MANIFEST during the check, so a
+   * problem counts only if the database still uses the same MANIFEST afterwards.
    */
   void verifyManifest(Supplier<Live> live) {
     var before = live.get();

@@ -136,8 +136,8 @@ final class RocksOptions implements AutoCloseable {
             .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
             // Let 8 files accumulate in level 0. The database is flushed for each Raft snapshot,
-            // which creates a small file, and this way more of these files share the cost of one
-            // compaction.
+            // which normally creates a small file, and this way more of these files share the cost
+            // of one compaction.
             .setLevel0FileNumCompactionTrigger(8)
             .setTargetFileSizeBase(FILE_BYTES)
             // Limit the size of a compaction, because on a nearly full disk its output must fit

@@ -17,8 +17,8 @@ import org.rocksdb.Status;
  * @param from the lower bound, inclusive
  * @param to the upper bound, exclusive
  * @param fillsCache whether the blocks that the scan reads are added to the block cache
- * @param maxSkipped the number of consecutive deleted or replaced entries after which the scan
- *     gives up, or {@link #NO_LIMIT}
+ * @param maxSkipped the number of consecutive skipped entries, such as deleted or replaced entries,
+ *     after which the scan gives up, or {@link #NO_LIMIT}
  * @param isBackward whether the keys are visited in descending order
  */
 record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boolean isBackward) {
@@ -42,8 +42,8 @@ record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boo
    * Passes each key and its value to the visitor, until the range is exhausted or the visitor
    * returns false.
    *
-   * @return false if the scan has given up after skipping {@link #maxSkipped} deleted or replaced
-   *     entries in a row
+   * @return false if the scan has given up after skipping {@link #maxSkipped} entries in a row,
+   *     such as deleted or replaced entries
    */
   boolean run(RocksDB db, ReadOptions read, BiPredicate<byte[], byte[]> visitor)
       throws RocksDBException {

@@ -84,7 +84,7 @@ public interface StorageEngine extends AutoCloseable {
 
   /**
    * Creates a copy of the database in the empty directory {@code target}, and syncs it. The copy
-   * contains all flushed writes. Its tables are hard links, so the duration does not depend on the
+   * contains all flushed writes. Its tables are hard links, so the duration hardly depends on the
    * amount of data. Writes can continue during the call.
    *
    * @return all files of the copy. The checksum of a table is the checksum that was recorded when
@@ -265,10 +265,11 @@ public interface StorageEngine extends AutoCloseable {
     }
 
     /**
-     * Works like {@link #scan}, but may give up when it encounters a long run of deleted keys.
+     * Works like {@link #scan}, but may give up, for example when it encounters a long run of
+     * deleted keys.
      *
-     * @param maxSkipped the maximum number of consecutive entries that the scan skips because they
-     *     are deleted or replaced but not yet compacted; at least 1
+     * @param maxSkipped the maximum number of consecutive entries that the scan skips, for example
+     *     because they are deleted or replaced but not yet compacted; at least 1
      * @return false if the scan has given up
      */
     default boolean tryScan(
@@ -307,8 +308,9 @@ public interface StorageEngine extends AutoCloseable {
   }
 
   /**
-   * Thrown when stored data is corrupt. A database that is found to be corrupt remains unusable. If
-   * it was open for writing, a {@link #DAMAGE_MARK} file keeps it unusable after a restart too.
+   * Thrown when stored data is corrupt. A database that is found to be corrupt normally remains
+   * unusable. If it was open for writing, a {@link #DAMAGE_MARK} file normally keeps it unusable
+   * after a restart too.
    */
   final class Damaged extends Failure {
     private static final long serialVersionUID = 1L;

@@ -31,9 +31,9 @@ import java.util.function.Predicate;
  * <p>A deletion hides events, and a <em>sweep</em> drops their keys, in the same write or later in
  * the background. For each slice and {@link FeedTopic}, such as a tag or an entity type, the sweep
  * records the highest offset among the swept events. An event's offset is its position in the order
- * of all writes. For example, if the mark for a tag has offset 80, a projection that has processed
- * that tag only up to offset 50 has a gap. A mark identifies its topic by a hash instead of by
- * name, because a tag may identify a person.
+ * of all writes. For example, if the mark for a slice and tag has offset 80, a projection that has
+ * processed that tag in that slice only up to offset 50 has a gap. A mark identifies its topic by a
+ * hash instead of by name, because a tag may identify a person.
  *
  * <p>Each mark is stored under two keys. Queries use {@link Keys#sweptEvent}, which is ordered by
  * topic and offset, so that they can seek directly to the marks above their own offset. The other

@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>repair</em> is an administrative change of the entity's history, such as replacing an
  * event or resetting the sequence numbers. A repair raises the {@link RepairFence}, which then
- * rejects snapshots and deletions from senders that read the entity before the repair.
+ * normally rejects snapshots and deletions from senders that read the entity before the repair.
  *
  * <p>An event or durable state has <em>dependent keys</em>, which are deleted with it: its entries
  * in the indexes for queries, and the pieces into which a large payload is split. Keys are deleted
@@ -171,9 +171,9 @@ final class DeletionRules {
   }
 
   /**
-   * Wraps a deletion so that it also raises the {@link RepairFence}. A request that needs several
-   * batches is executed once for each batch. The fence is raised only in the last batch, because it
-   * would otherwise reject the next execution of this same request.
+   * Wraps a deletion so that it also raises the {@link RepairFence}. The request may be executed
+   * several times, once for each batch that it needs. The fence is raised only in the last batch,
+   * because it would otherwise reject the next execution of this same request.
    */
   private RequestDecision<Done> asRepair(RequestDecision<Done> deletion) {
     return change -> {
@@ -204,10 +204,11 @@ final class DeletionRules {
   }
 
   /**
-   * Returns the names of the projections that have not yet processed the deletion of the id's
-   * durable state. The list is empty if the state is not deleted. It is also empty if the store no
-   * longer waits for projections to process the deletion, for example because the deletion has
-   * reached the maximum age (see {@link DeletionHolds#expiredTo}).
+   * Returns the names of the projections that, according to {@link #holds()}, have not yet
+   * processed the deletion of the id's durable state. The list is empty if the state is not
+   * deleted. It is also empty if the store no longer waits for projections to process the deletion,
+   * for example because the deletion has reached the maximum age (see {@link
+   * DeletionHolds#expiredTo}).
    */
   private List<String> readersOfTombstone() {
     return DurableStateRules.find(id, head, handle)
@@ -377,10 +378,10 @@ final class DeletionRules {
 
   private boolean collectEvent(byte[] key, byte[] value) {
     var event = EventRules.Stored.decode(value);
-    // Find the offset of the write that deleted the event (the write's position in the order of all
-    // writes). DeletionHolds uses it to tell whether the deletion has reached the maximum age. If
-    // no earlier deletion covers the event, the current request is deleting it. That request has no
-    // offset yet, so use the maximum offset, which follows all others.
+    // Find the recorded offset of the write that deleted the event (the write's position in the
+    // order of all writes). DeletionHolds uses it to tell whether the deletion has reached the
+    // maximum age. If no earlier deletion covers the event, the current request is deleting it.
+    // That request has no offset yet, so use the maximum offset, which follows all others.
     var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
     if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
       kept = Optional.of(event);

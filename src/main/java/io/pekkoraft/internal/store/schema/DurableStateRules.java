@@ -121,8 +121,8 @@ final class DurableStateRules {
     var persistenceId = request.persistenceId();
     var state = request.state();
     var old = read(persistenceId, head, handle);
-    // If the stored revision has the same number and write id, this request is a retry after a lost
-    // reply, and succeeds without a change.
+    // If the stored revision has the same number and write id, this request is treated as a retry
+    // after a lost reply, and succeeds without a change.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();

@@ -37,7 +37,8 @@ public final class EntityCopy {
   }
 
   /**
-   * Applies those of a group's changes that may belong to the entity, and ignores the others.
+   * Applies those of a group's changes that may be needed to read the entity, and ignores the
+   * others.
    *
    * @throws CommandRefused if the copy exceeds its size limit
    */
@@ -107,9 +108,9 @@ public final class EntityCopy {
    * Returns the request that restores the entity from this copy: all its events, its newest
    * snapshot and its durable state.
    *
-   * @param tombstone the sequence number at which the entity was deleted in the target event store,
-   *     or 0 if there is no such deletion. Deleting a whole entity uses up a sequence number, as an
-   *     event does
+   * @param tombstone the highest sequence number that the request expects the id to have in the
+   *     target event store. Deleting a whole entity uses up a sequence number, as an event does, so
+   *     the highest number of a deleted entity is normally that of its deletion
    * @throws SequenceConflict if the snapshot is ahead of the stored events, which means that the
    *     entity keeps its events in another journal
    */

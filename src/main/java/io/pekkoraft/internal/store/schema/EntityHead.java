@@ -33,8 +33,9 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  *     entity
  * @param revision the last revision that the durable state has used, or 0. Deleting the durable
  *     state also uses up a revision
- * @param exists true if the entity has been written since the last deletion of the whole entity (or
- *     at all, if there was no such deletion), or if that deletion has kept its durable state
+ * @param exists normally true if the entity has been written since the last deletion of the whole
+ *     entity (or at all, if there was no such deletion), or if that deletion has kept its durable
+ *     state
  * @param mayHaveSnapshots false if no snapshot has been saved since the whole entity was last
  *     deleted. Loading a snapshot then needs no seek
  */

@@ -27,9 +27,10 @@ import java.util.TreeMap;
  */
 final class EntityInspection {
   /**
-   * The maximum number of bytes of events that one inspection reads. This limits how long the
-   * inspection of a long history occupies a thread. If the scan stops at this limit, {@code
-   * unreadTo} is the offset of the newest event that {@code lastOffsets} does not cover.
+   * An inspection stops its scan of the events once it has read more than this number of bytes.
+   * This limits how long the inspection of a long history occupies a thread. If the scan stops at
+   * this limit, {@code unreadTo} is the offset of the newest event that {@code lastOffsets} does
+   * not cover.
    */
   private static final int MAX_EVENT_BYTES = 16 << 20;
 
@@ -51,8 +52,8 @@ final class EntityInspection {
   }
 
   /**
-   * Returns a string that changes when the entity gets a new event, a different newest snapshot or
-   * a new durable state. The string also changes when the entity is repaired.
+   * Returns a string that normally changes when the entity gets a new event, a different newest
+   * snapshot or a new durable state. The string also changes when the entity is repaired.
    *
    * <p>The sequence number of a deleted entity can be reset to 0, so an old and a new history may
    * reach the same number. To distinguish them, the string includes the offset of the entity's

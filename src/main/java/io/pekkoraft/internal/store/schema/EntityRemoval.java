@@ -14,20 +14,20 @@ import java.util.Optional;
  * once or later in the background. The record is stored until all the entity's events have been
  * swept.
  *
- * <p>If a projection has yet to process deleted events, their sweep is postponed for a limited
- * time. However, a projection that starts from scratch after a removal must not receive any of the
- * entity's events. Suppose that events 1 to 3 of a customer have been swept, while events 4 and 5
- * are still retained for a slow projection. A new projection would then compute its result from the
- * last two events alone. {@link FeedScan} therefore hides the events from a projection that started
- * from scratch after the removal. To tell which came first, it compares {@link #at} with the offset
- * of the store's latest write at the time of that start.
+ * <p>If a projection has yet to process deleted events, their sweep is normally postponed for a
+ * limited time. However, a projection that starts from scratch after a removal must not receive any
+ * of the entity's events. Suppose that events 1 to 3 of a customer have been swept, while events 4
+ * and 5 are still retained for a slow projection. A new projection would then compute its result
+ * from the last two events alone. {@link FeedScan} therefore hides the events from a projection
+ * that started from scratch after the removal. To tell which came first, it compares {@link #at}
+ * with the offset of the store's latest write at the time of that start.
  *
  * <p>A projection that started before the removal still needs the events. If they are swept before
  * it has processed them, it learns of the loss through {@link RemovalMarks}.
  *
  * @param after the events up to this sequence number had already been deleted before the removal,
- *     for example by Pekko's retention after a snapshot. They are recorded in ordinary {@link
- *     DeletionMarks}
+ *     for example by Pekko's retention after a snapshot. They are normally recorded in ordinary
+ *     {@link DeletionMarks}
  * @param tombstone the sequence number of the removal itself. A removal takes a sequence number as
  *     an event does, and this number is above those of all the entity's events
  * @param at the offset of the write that removed the entity, which is the write's position in the

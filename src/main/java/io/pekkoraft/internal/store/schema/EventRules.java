@@ -129,9 +129,9 @@ final class EventRules {
   }
 
   /**
-   * Returns true if the request's first event has a higher sequence number than the id has used so
-   * far. Otherwise the request is either a retry or a conflicting write, and {@link
-   * #requireRepetition} must read the stored events to tell which.
+   * Returns true if the request's first event has a higher sequence number than the highest number
+   * in the id's head record. Otherwise the request is either a retry or a conflicting write, and
+   * {@link #requireRepetition} must read the stored events to tell which.
    */
   static boolean follows(Append request, EntityHead head) {
     return request.events().get(0).sequenceNr() > head.highest();
@@ -222,8 +222,8 @@ final class EventRules {
 
   /**
    * Accepts an append that does not {@linkplain #follows follow} the head record if all its events
-   * are already stored, and throws a {@link SequenceConflict} otherwise. This case occurs when a
-   * client retries an append whose reply was lost.
+   * are already stored, and throws a {@link SequenceConflict} otherwise. The events are already
+   * stored if, for example, a client retries an append whose reply was lost.
    *
    * <p>The events are compared in full, including the identity of the actor that wrote them, so
    * that the events of another actor are not mistaken for a retry. Timestamps are ignored, because
@@ -292,9 +292,9 @@ final class EventRules {
     }
 
     /**
-     * Adds an event to the page, and returns true if the scan should continue. The scan continues
-     * for one more event after the page has become full. That event is not added, and only shows
-     * that more events follow.
+     * Adds an event to the page, unless the page is full or {@link #endsPage} is true for the
+     * event. Returns true if the scan should continue. The scan continues for one more event after
+     * the page has become full. That event is not added, and only shows that more events follow.
      */
     boolean offer(Stored stored, int size) {
       hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);

@@ -9,9 +9,9 @@ import io.pekkoraft.internal.store.RecordOutput;
  * group in order. An event group is a Raft group that stores a share of the event store's entities.
  *
  * <p>An index key consists of the kind of index, a <em>name</em> such as a tag or an entity type,
- * and an offset. The value refers to the event or durable state. Each event and each change of a
- * durable state has its own offset. The offsets that the store assigns increase in commit order,
- * are not consecutive, and are never reused.
+ * and an offset. The value refers to the event, durable state or persistence id. Each event and
+ * each change of a durable state has its own offset. The offsets that the store assigns increase in
+ * commit order, are not consecutive, and are never reused.
  */
 public enum FeedIndex {
   /** The index of events by the entity type of their persistence id. */
@@ -51,7 +51,8 @@ public enum FeedIndex {
   }
 
   /**
-   * Returns the value of an index entry, which identifies an event or a durable state.
+   * Returns the value of an index entry, which identifies an event, a durable state or a
+   * persistence id.
    *
    * @param number the sequence number of the event, or the revision of the state
    */
@@ -69,8 +70,8 @@ public enum FeedIndex {
 
   /**
    * Returns the index name for the entity type of an id, qualified with the id's namespace. The
-   * entity type is the part of the id before the first {@code |}, and is empty if the id has no
-   * {@code |}.
+   * entity type is the part of the id (without its namespace prefix) before the first {@code |},
+   * and is empty if the id has no {@code |}.
    */
   public static String typeOf(String persistenceId) {
     return name(persistenceId, PersistenceIds.typeOf(Namespace.local(persistenceId)));

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Identifies a feed regardless of its slice range. A feed is the ordered sequence of entries
+ * Stands for a feed, regardless of its slice range. A feed is the ordered sequence of entries
  * (events, durable states or persistence ids) that one query reads. An example of a topic is
  * "events with the tag {@code orders}".
  *
@@ -40,7 +40,7 @@ public record FeedTopic(Kind kind, String name) {
 
   /**
    * Returns a hash of this topic that is the same on all nodes. If two topics have the same hash, a
-   * write to one topic causes an unnecessary fetch by the live queries of the other.
+   * write to one topic can cause an unnecessary fetch by the live queries of the other.
    */
   public int hash() {
     return 31 * name.hashCode() + kind.name().hashCode();

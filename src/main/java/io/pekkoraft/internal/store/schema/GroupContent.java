@@ -36,7 +36,7 @@ import java.util.function.ObjLongConsumer;
  * OffsetGaps offset gaps}, which are the ranges of offsets from which no query may resume, and the
  * {@linkplain DeletionMarks deletion marks}. A deletion mark records the highest offset of the
  * swept events for a slice and a <em>topic</em>, such as a tag or an entity type. A projection
- * whose offset is below the mark has missed events.
+ * whose offset is below the mark may have missed events.
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) deletes an entity as a whole. Each removal has its
  * own {@linkplain RemovalMarks removal marks}. These are like deletion marks, but additionally
@@ -211,9 +211,10 @@ public record GroupContent(ReadHandle handle) {
    * Returns the marks that a sweep would write for the deleted events of an id that still have
    * keys.
    *
-   * <p>A sweep records the events of a removed entity twice. It writes removal marks, which belong
-   * to that one removal. It also raises a <em>summary mark</em> for each topic. A summary mark is a
-   * deletion mark that all removals in the slice share (see {@link RemovalMarks#summaryOf}).
+   * <p>If a removal has deleted the events, a sweep records them twice. It writes removal marks,
+   * which belong to that one removal. It also raises a <em>summary mark</em> for each topic. A
+   * summary mark is a deletion mark that all removals in the slice share (see {@link
+   * RemovalMarks#summaryOf}).
    *
    * @param removal if present, the result contains the removal marks of this removal. If empty, the
    *     result contains the deletion marks, including the summary marks

@@ -19,15 +19,16 @@ import java.util.stream.IntStream;
  * database, the oldest first. A deletion hides the events immediately, but their keys and values
  * may stay in the database until a background <em>sweep</em> removes them. The sweep stops at the
  * first event that a projection may still need. The remaining events are called <em>held</em> or
- * <em>retained</em>. They are not retained forever: once a deletion has reached a certain age, it
- * <em>expires</em>, and its events are swept in any case (see {@link DeletionHolds}).
+ * <em>retained</em>. They are normally retained only until their deletion reaches a certain age and
+ * <em>expires</em>. The events of an expired deletion are swept in any case (see {@link
+ * DeletionHolds}).
  *
- * <p>Each deletion is recorded with its own offset (its position in the order of all writes). An
- * offset contains a time, from which the age of the deletion is computed. A single offset for the
- * id would not work for an entity that deletes events regularly while a projection is always
- * slightly behind. The id would always have some retained events, so it would keep the offset of
- * its first deletion. When that deletion expired, the projection would lose events that had only
- * just been deleted.
+ * <p>Each deletion is normally recorded with its own offset (its position in the order of all
+ * writes). An offset contains a time, from which the age of the deletion is computed. A single
+ * offset for the id would not work for an entity that deletes events regularly while a projection
+ * is always slightly behind. The id would always have some retained events, so it would keep the
+ * offset of its first deletion. When that deletion expired, the projection would lose events that
+ * had only just been deleted.
  */
 public record HeldEvents(List<Step> steps) {
   static final HeldEvents NONE = new HeldEvents(List.of());
@@ -70,8 +71,8 @@ public record HeldEvents(List<Step> steps) {
   }
 
   /**
-   * Returns the offset of the write that deleted the event with this sequence number, or {@code
-   * otherwise} if no recorded deletion covers the event.
+   * Returns the offset of the recorded deletion that covers the event with this sequence number, or
+   * {@code otherwise} if there is no such deletion.
    */
   long deletionOf(long sequenceNr, long otherwise) {
     for (var step : steps) {

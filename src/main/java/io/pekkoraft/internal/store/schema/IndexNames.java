@@ -74,7 +74,7 @@ final class IndexNames {
 
   /**
    * Uses bisection to find the name in the deleted key at which a probe gives up, and stores the
-   * name in {@link #found}. Leaves the field null if the result is not a valid name.
+   * name in {@link #found}. Leaves the field null if no name is found.
    */
   private void findDeleted() {
     var header = extend(Arrays.copyOf(from, 1), HEADER_BYTES);

@@ -41,24 +41,25 @@ import java.util.zip.CRC32C;
  * u slice id              staging mark: the id has an unfinished write: see {@link StagedKeys}
  * j slice name            the header of a projection: see {@code ProjectionState.Header}
  * w slice name ...        the other keys of a projection: see {@code ProjectionKeys}
- * E|T|D|C|I name offset   an index entry for an event or a durable state
+ * E|T|D|C|I name offset   an index entry for an event, a durable state or an id
  * t                       the newest {@link TimeMark}, which maps offsets to times
  * t offset                an earlier time mark, which starts at the offset
  * </pre>
  *
  * <b>Deletions.</b> A deletion hides data, and a <em>sweep</em> drops its keys, in the same write
  * or later in the background. The sweep <em>holds</em> (keeps) deleted events that a projection has
- * not processed yet, but only until their deletion reaches a certain age. To determine that age,
- * the hold mark lists the id's deletions whose events are not swept yet, each with its offset.
+ * not processed yet, but normally only until their deletion reaches a certain age. To determine
+ * that age, the hold mark lists the id's deletions whose events are not swept yet, each with its
+ * offset.
  *
- * <p>A <em>removal</em> is a deletion of a whole entity, after which projections that start from
+ * <p>A <em>removal</em> is a deletion of a whole entity after which projections that start from
  * scratch ignore the entity. The field "removal" is the offset of that deletion, and "tombstone" is
  * the sequence number that it consumes. A "topic" is the hash of a {@link FeedTopic}, such as a
  * tag. The marks with a topic let a projection detect that events were swept before it processed
  * them.
  *
  * <pre>
- * g slice id              sweep mark: the id has deleted data that must still be swept
+ * g slice id              sweep mark: the id needs a sweep, normally to drop deleted data
  * k slice id              hold mark: when the unswept events were deleted: see {@link HeldEvents}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
  * X topic offset slice    the same mark, in the order in which projections look it up

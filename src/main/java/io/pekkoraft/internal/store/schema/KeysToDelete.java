@@ -32,9 +32,9 @@ public final class KeysToDelete {
 
   /**
    * Adds a record and its dependent keys unless the batch is full, and returns true if the record
-   * was accepted. The first record is always accepted, even beyond the size limit. This is safe
-   * because the limits that apply when a record is written ensure that its keys fit into one Raft
-   * command.
+   * was accepted. The first record is always accepted, even beyond the size limit. Its keys
+   * normally fit into one Raft command, because of the limits that applied when the record was
+   * written.
    */
   public boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
     keyBytes += Mutations.OVERHEAD + key.length;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Collects the mutations (puts and deletes) of one request, and assigns offsets to the request's
  * writes. An offset is the position of a write in the order of all writes to the event store. Each
  * Raft group of the event store has a <em>writer</em>, the actor that proposes the group's writes.
- * Each time it executes a request, it creates a builder and passes it to the {@link
- * RequestDecision}.
+ * The writer creates a builder and passes it to the request's {@link RequestDecision}, which adds
+ * the mutations.
  *
  * <p>The mutations in one builder are called a <em>change</em>. A change may be larger than a Raft
  * command, so {@link #finish} divides it into <em>steps</em>, each of which is written atomically.
@@ -63,8 +63,8 @@ public final class MutationBuilder {
      */
     SWEEP,
     /**
-     * The writer executes the request again instead of replying, because the request needs more
-     * than one change.
+     * The writer executes the request again instead of replying, for example because the request
+     * needs more than one change.
      */
     REPEAT,
     /**

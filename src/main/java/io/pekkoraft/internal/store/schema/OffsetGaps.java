@@ -20,7 +20,7 @@ import java.util.Optional;
  *
  * <p>A restore or a loss-of-quorum recovery may discard the latest writes. A query or projection
  * may already have read those writes, and would silently continue with inconsistent state if it
- * were allowed to resume. An offset is not part of the history in two cases:
+ * were allowed to resume. This class treats an offset as not part of the history in two cases:
  *
  * <ul>
  *   <li>The offset lies in a <em>gap</em>, which is the range between the last stored write of one
@@ -37,9 +37,9 @@ import java.util.Optional;
  * A slice may begin with an <em>imported history</em>: writes that were copied, with their offsets,
  * from another journal or event store (see {@link HistoryImport}). That history may have gaps of
  * its own. The source of the import may also have kept running, and a projection may have stored
- * one of its later offsets. If the imported offsets are derived from the clock, this store
- * therefore leaves the offsets of the following 30 days unused (see {@link Offsets#reservedAfter}).
- * This unused range also counts as a gap.
+ * one of its later offsets. If the imported offsets were assigned by another event store, this
+ * store therefore leaves the offsets of the following 30 days unused (see {@link
+ * Offsets#reservedAfter}). This unused range also counts as a gap.
  */
 public final class OffsetGaps {
   private OffsetGaps() {}
@@ -103,10 +103,10 @@ public final class OffsetGaps {
   }
 
   /**
-   * Returns true if an offset lies in a gap of the slice that it encodes, or has been rejected
-   * before. An offset in the imported history, or in the unused range after it, is checked against
-   * the gaps of the import. Any later offset is checked against the gaps that the writers have
-   * recorded.
+   * Returns true if an offset lies in a gap of the slice that it encodes, or if an earlier
+   * rejection of the offset has been stored. An offset in the imported history, or in the unused
+   * range after it, is checked against the gaps of the import. Any later offset is checked against
+   * the gaps that the writers have recorded.
    *
    * <p>The gaps of one slice do not overlap, so the only gap that can contain the offset is the
    * latest one that starts below it. The writers' gaps are stored with the latest first, so the

@@ -119,7 +119,7 @@ final class RegroupedGroupSetup {
     var changes = Mutations.builder();
     var fenced = FencedNodes.NONE;
     for (var old : regrouping.sourcesOf(group)) {
-      // An old group that was never written to has no keys.
+      // An old group that was never written to may have no keys.
       var source = sources.getOrDefault(old, new Source());
       source
           .gapsUpTo(end)

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * continue where they were.
  *
  * <p>The first byte of a key is a letter that identifies its kind. {@link Keys} lists the letters.
- * Most keys contain their slice. The exception is an <em>index entry</em>, by which queries find
+ * Most keys contain their slice. One exception is an <em>index entry</em>, by which queries find
  * data, for example an event by its tag (see {@link FeedIndex}). Its key ends with an offset, and
  * its value contains the persistence id, which determines the slice.
  *
@@ -119,9 +119,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
    * <p>The result covers the offsets in the backup. The cluster from which the backup was taken may
    * have kept writing until {@code nowMicros}. The result normally need not cover those later
    * writes: offsets are derived from the clock, so the restored cluster's offsets are higher
-   * anyway. However, if the backup shows that a group's offsets were ahead of the actual time after
-   * a clock fault, the result also covers the offsets that this group can have reached by {@code
-   * nowMicros}.
+   * anyway. However, if the backup shows that a group's offsets stayed ahead of the actual time
+   * after a clock fault, the result also covers the offsets that this group would reach by {@code
+   * nowMicros} with the same lead.
    *
    * <p>The value is computed from the keys that were set aside, so it is available before {@link
    * #finish} has been called.

@@ -32,12 +32,12 @@ import java.util.function.Predicate;
  * last swept event. A projection has a gap if it started before the removal and has not processed
  * that event.
  *
- * <p>Events that are deleted without a removal get a <em>deletion mark</em> instead ({@link
- * DeletionMarks}). For each slice and topic, all entities share one deletion mark, which holds the
- * highest offset of their swept events. Removals cannot share a mark in that way. A shared mark
- * could take its event offset from an entity that was removed earlier, and its removal offset from
- * an entity that was removed later. A projection that started between the two removals could then
- * be told of a gap, although it ignores the first entity.
+ * <p>Events that are deleted without a removal normally get a <em>deletion mark</em> instead
+ * ({@link DeletionMarks}). For each slice and topic, all entities share one deletion mark, which
+ * holds the highest offset of their swept events. Removals cannot share a mark in that way. A
+ * shared mark could take its event offset from an entity that was removed earlier, and its removal
+ * offset from an entity that was removed later. A projection that started between the two removals
+ * could then be told of a gap, although it ignores the first entity.
  *
  * <p>Removal marks are ordered by the offset of the removal, so a new projection does not have to
  * read the marks of earlier removals. An older projection would still have to read the mark of
@@ -48,7 +48,8 @@ import java.util.function.Predicate;
  */
 final class RemovalMarks {
   /**
-   * The maximum total number of marks and events that {@link #findShared} reads before it gives up.
+   * {@link #findShared} gives up once it has scanned more than this total number of marks and
+   * events.
    */
   private static final int MAX_READS = 4096;
 
@@ -56,7 +57,8 @@ final class RemovalMarks {
 
   /**
    * Returns the hash of the summary topic for a topic. In each slice, the deletion mark of the
-   * summary topic records the highest offset among the topic's swept events of removed entities.
+   * summary topic records the highest offset among the topic's swept events that were deleted by a
+   * removal.
    */
   static int summaryOf(int topic) {
     return ~topic;
@@ -68,8 +70,8 @@ final class RemovalMarks {
 
   /**
    * Adds the mutation that stores a removal mark. A sweep may drop the events in several steps. A
-   * later step may overwrite the mark, which is correct because that step drops events with higher
-   * offsets.
+   * later step may overwrite the mark, which is correct because that step drops later events of the
+   * entity.
    */
   static void put(DeletionMark mark, Mutations.Builder changes) {
     changes.put(
@@ -97,17 +99,17 @@ final class RemovalMarks {
   }
 
   /**
-   * Answers a {@link FindSharedRemoval} request: returns true if an entity that was removed within
-   * the requested range of offsets had events with the requested tag and also events with one of
-   * the other tags.
+   * Answers a {@link FindSharedRemoval} request: returns true if the removal of an entity within
+   * the requested range of offsets deleted events with the requested tag and also events with one
+   * of the other tags.
    *
    * <p>A projection asks this if it starts to read the requested tag later than the other tags. The
    * range covers the time between these two starts. For each tag, the projection ignores the
-   * entities that were removed before it started to read that tag. It would therefore receive the
+   * entities that were removed before it started to read that tag. It could therefore receive the
    * events of such an entity under the other tags, but not under the requested tag, which is a gap.
    *
-   * <p>So that no gap goes unnoticed, the result is also true if the search would need more than
-   * {@link #MAX_READS} reads.
+   * <p>So that no gap goes unnoticed, the result is also true in case of doubt, for example if the
+   * search would need more than {@link #MAX_READS} reads.
    */
   static boolean findShared(FindSharedRemoval request, ReadHandle handle) {
     var search = new SharedRemovalSearch(request, handle);

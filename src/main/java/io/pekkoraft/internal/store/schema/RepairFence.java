@@ -16,8 +16,8 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  * actor's state still reflects the old event, so a snapshot of that state would undo the repair. To
  * prevent this, a repair <em>raises the fence</em> by storing its own offset, which is its position
  * in the order of all writes. A request carries the repair offset that its sender has read, and is
- * rejected if the stored offset is higher. A sender that has not read the entity passes {@link
- * Fenced#UNFENCED}, which disables the check.
+ * normally rejected if the stored offset is higher. A sender that has not read the entity passes
+ * {@link Fenced#UNFENCED}, which disables the check.
  *
  * <p>The offset is stored under a separate key rather than in the {@link EntityHead}, because a
  * reset of the sequence numbers can delete that record.

@@ -85,9 +85,9 @@ final class ReplacementRules {
   /**
    * Returns the offset (the position in the order of all writes) of the last write that replaced
    * the payload of one of the entity's events, or 0 if there was no such write. This offset is kept
-   * even after the entity has been deleted or its sequence numbers have been reset. When the entity
-   * is restored from a backup, the offset shows whether the backup predates the replacement, and
-   * would therefore bring back the old payload.
+   * even after the entity has been deleted or its sequence numbers have been reset. When a deleted
+   * entity is brought back from a backup, the offset shows whether the backup predates the
+   * replacement, and could therefore bring back the old payload.
    */
   static long lastOffset(Keys keys, ReadHandle handle) {
     return handle.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.store.schema;
 
 /**
- * The second phase of a request to the event store. {@link RequestRules} creates the decision after
- * reading all stored data that the request needs. The group's writer (the actor that proposes the
- * writes of the Raft group that stores the data) then applies the decision, which assigns offsets
- * and produces the mutations without reading from disk.
+ * The second phase of a request to the event store. Normally, {@link RequestRules} creates the
+ * decision after reading all stored data that the request needs. The group's writer (the actor that
+ * proposes the writes of the Raft group that stores the data) then applies the decision. This
+ * produces the request's result, and any offsets and mutations, without reading from disk.
  *
  * @param <R> the type of the request's result
  */

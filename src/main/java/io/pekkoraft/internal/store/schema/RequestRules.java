@@ -35,9 +35,9 @@ import java.util.function.LongConsumer;
  *
  * <p>A request is processed in two phases, so that the group's <em>writer</em> (the actor that
  * proposes all writes to Raft) never waits for the disk. The first phase reads the stored data and
- * returns a {@link RequestDecision}. It runs on a reader thread, unless the writer can use {@link
- * #decideFromHead}. The second phase applies that decision in the writer, because only the writer
- * can assign offsets in commit order. The second phase reads nothing.
+ * returns a {@link RequestDecision}. It normally runs on a reader thread, unless the writer can use
+ * {@link #decideFromHead}. The second phase applies that decision in the writer, because only the
+ * writer can assign offsets in commit order. The second phase reads nothing.
  *
  * <p>For example, the first phase of saving a durable state reads the old state and checks its
  * revision. The second phase assigns an offset, and produces the puts and deletes for the state and
@@ -82,10 +82,10 @@ public final class RequestRules {
    * both the memory that it holds and the time for which it occupies its thread.
    *
    * @param isOnlyGroup true if the event store has only this group. Deleted events are hidden at
-   *     once, but stay in the database while a projection still has to process them. With a single
-   *     group, the read handle shows the progress of all projections, so a deletion can immediately
-   *     remove the events that no projection needs. With several groups, a background task removes
-   *     the events later
+   *     once, but normally stay in the database while a projection still has to process them. With
+   *     a single group, the read handle shows the progress of all projections, so a deletion can
+   *     immediately remove the events that no projection needs. With several groups, a background
+   *     task removes the events later
    * @param reservations returns, for the index of a request, the callback that reserves memory
    *     before that request reads a large value; see {@link ReadHandle#reserve}
    */

@@ -39,7 +39,7 @@ public final class SubscribedPages {
   }
 
   /**
-   * Returns {@code progress} with a page added for each changed feed whose subscription asks for a
+   * Returns {@code progress} with pages added for the changed feeds whose subscriptions ask for a
    * page. The pages include no entries after the group's last write as reported by {@code
    * progress}. A page is omitted if the total size of the earlier pages has already reached the
    * maximum size requested for that page.

@@ -131,8 +131,8 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
   }
 
   /**
-   * Returns all marks of the group, sorted by their first offsets. The open mark is returned as if
-   * it had been closed at the group's last offset.
+   * Returns all marks of the group, sorted by their first offsets. The open mark is treated as if
+   * it had been {@linkplain #closed closed} at the group's last offset.
    */
   static List<TimeMark> readAll(ReadHandle handle) {
     var end = WriterHandover.lastOffset(handle);

@@ -24,8 +24,8 @@ import java.util.PriorityQueue;
  * mark's bias to the requested time, and selects the mark's offsets from that point on.
  *
  * <p>That method would give wrong results for a mark that was written while the clocks were wrong.
- * Such a mark is recognized because its times lie in the future at the time of the search, or
- * before the times of the preceding marks.
+ * The search can recognize such a mark when its times lie in the future at the time of the search,
+ * or before the times of the preceding marks.
  *
  * <p>For such a mark, the search uses the <em>baselines</em> of the {@link ClusterClock}. A
  * baseline is a reading of the wall clocks from which the nodes count the time with their monotonic
@@ -106,12 +106,12 @@ final class TimeSearch {
           end + FUTURE_MICROS < reached
               && reached <= nextBaseline
               && nextBaseline != Long.MAX_VALUE;
-      // Treat a mark in the future as wrong only if the requested time is not in the future too. If
-      // both appear to be in the future, the clock that supplied the current time
-      // (request.presentMicros()) may be behind, and the mark may be correct.
+      // Times that lie in the future count as evidence that the mark is wrong only if the requested
+      // time is not in the future too. If both appear to be in the future, the clock that supplied
+      // the current time (request.presentMicros()) may be behind, and the mark may be correct.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
-        // The times in this mark are wrong. It is only known that its writes precede the next
-        // baseline, so select either all of them or none.
+        // The times in this mark appear to be wrong. It is only known that its writes precede the
+        // next baseline, so select either all of them or none.
         add(mark, request.micros() <= nextBaseline ? 0 : mark.last());
       } else {
         add(mark, Offsets.at(request.micros() + bias - 1));

@@ -48,8 +48,7 @@ final class Undeletion {
     }
     head.requireHighest(id, request.expectedSequenceNr());
     // Shift all sequence numbers above the tombstone. No number is used twice, so an actor that
-    // still has the state from before the deletion gets a sequence number conflict at its next
-    // write.
+    // still has the state from before the deletion fails at its next write.
     var shift = head.highest();
     var history = request.history();
     var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());

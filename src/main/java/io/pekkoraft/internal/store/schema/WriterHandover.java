@@ -30,13 +30,14 @@ import java.util.Optional;
  *     above both
  * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
  *     The new writer must write them before anything else
- * @param unswept the ids whose deleted data is hidden from readers, but still has keys that can be
- *     removed now. The new writer starts a {@link Sweep} for each id to remove these keys
+ * @param unswept the ids whose deleted data is hidden from readers, but has too many keys for the
+ *     earlier batches to have removed them all. The new writer starts a {@link Sweep} for each id
+ *     to continue removing these keys
  * @param holdsEvents whether the group still stores any deleted events, including those that cannot
  *     be removed yet. Deleted events are kept for a limited time if a projection has not processed
  *     them (see {@link HeldEvents}), so the new writer must check later whether it can remove them
- * @param fenced the nodes that have been evicted from the cluster, and whose requests the group
- *     therefore rejects
+ * @param fenced the nodes whose requests the group rejects because they have been evicted from the
+ *     cluster
  * @param timeMark the record of how the group's offsets currently map to times, if there is one
  */
 public record WriterHandover(
@@ -98,8 +99,8 @@ public record WriterHandover(
   }
 
   /**
-   * Returns the highest offset that the read handle includes, or 0 for an empty group. All later
-   * writes have higher offsets.
+   * Returns the highest offset that the read handle includes, or 0 if no offset has been stored
+   * yet. All later writes have higher offsets.
    */
   public static long lastOffset(ReadHandle handle) {
     return numberAt(Keys.LAST_OFFSET, handle);

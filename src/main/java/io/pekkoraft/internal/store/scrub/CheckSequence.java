@@ -20,11 +20,11 @@ import org.slf4j.LoggerFactory;
  * ScrubJob} advances the sequence step by step. The checks make up the scrub, which is the
  * background verification of a node's stored data.
  *
- * <p>A check <em>has a result</em> only if it has confirmed that its data is intact. A check that
- * has found damage and has not repaired it therefore counts as having no result. So does a check
- * that has thrown an exception or could not finish, for example because other nodes are down. Such
- * a check must be repeated in a later sequence, but does not prevent the remaining checks from
- * running.
+ * <p>A check <em>has a result</em> only if it has confirmed that its data is intact, or has nothing
+ * to check. A check that has found damage and has not repaired it therefore counts as having no
+ * result. So does a check that has thrown an exception or could not finish, for example because
+ * other nodes are down. Such a check must be repeated in a later sequence, but does not prevent the
+ * remaining checks from running.
  */
 final class CheckSequence {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);

@@ -5,8 +5,8 @@ import java.util.Collections;
 
 /**
  * The result of comparing this node's replica of a group with the replicas on other nodes, as the
- * {@link Scrub} does for each range of keys. Each replica computes a digest of its data, and the
- * digests count as votes.
+ * {@link Scrub} does for each range of keys. The replicas compute digests of their data, and the
+ * digests normally count as votes.
  *
  * <p>The constants are ordered from best to worst, and {@link KeyCheck} relies on that order.
  */

@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  * of all the node's stored data.
  *
  * <p>Each check is identified by a name. The check {@code wal} verifies the node's write-ahead log,
- * and {@code snapshots} verifies its Raft snapshots. Each replica of the event store has two more
- * checks, whose names start with its group and its peer. For peer {@code s1} of group {@code
- * events-0}, {@code events-0/s1 files} verifies the checksums of the replica's files, and {@code
- * events-0/s1 keys} compares the replica's data with the replicas on other nodes.
+ * and {@code snapshots} verifies its Raft snapshots. Each replica of the event store normally has
+ * two more checks, whose names start with its group and its peer. For peer {@code s1} of group
+ * {@code events-0}, {@code events-0/s1 files} verifies the checksums of the replica's files, and
+ * {@code events-0/s1 keys} compares the replica's data with the replicas on other nodes.
  *
  * @param comparison compares replicas with other nodes. Empty if the node is not part of a cluster,
  *     in which case there are no {@code keys} checks

@@ -47,8 +47,9 @@ final class QuarantineWatch implements BackgroundJob {
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   /**
-   * The polling interval while the quarantine is empty and no local replica has a damaged database.
-   * It is longer than {@link #INTERVAL}, because each step lists the directories of all replicas.
+   * The polling interval while the quarantine is empty and no local replica's database is marked as
+   * damaged. It is longer than {@link #INTERVAL}, because each step lists the directories of all
+   * replicas.
    */
   private static final Duration QUIET_INTERVAL = Duration.ofSeconds(2);
 
@@ -63,15 +64,15 @@ final class QuarantineWatch implements BackgroundJob {
     AT_RISK,
 
     /**
-     * The group has a quorum of healthy replicas, but this node's replica has not been re-created
-     * from another node yet.
+     * The group has a quorum of healthy replicas, but this node's replica is not yet known to have
+     * been re-created from another node.
      */
     QUORUM,
 
     /**
-     * The group has a quorum of healthy replicas, and this node's replica has been re-created. Only
-     * a completed copy proves that its source is readable, so the deletion waits for this state
-     * unless disk space is short.
+     * The group has a quorum of healthy replicas, and this node's replica has been re-created (or
+     * no longer belongs on this node). Only a completed copy proves that its source is readable, so
+     * the deletion waits for this state unless disk space is short.
      */
     REFILLED
   }
@@ -82,12 +83,15 @@ final class QuarantineWatch implements BackgroundJob {
   private final ScrubStatus status;
   private final Function<String, CompletionStage<Recovery>> recoveryOfGroup;
 
-  /** The names of the quarantined databases whose replicas have been re-created on this node. */
+  /**
+   * The names of the quarantined databases whose replicas have been re-created on this node, or no
+   * longer belong on this node.
+   */
   private final Set<String> refilled = new TreeSet<>();
 
   /**
-   * True if the last step found that the quarantine is empty and that no local replica has a
-   * damaged database.
+   * True if the last step found that the quarantine is empty and that no local replica's database
+   * is marked as damaged.
    */
   private boolean isQuiet;
 

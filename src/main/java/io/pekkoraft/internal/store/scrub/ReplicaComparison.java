@@ -76,8 +76,8 @@ final class ReplicaComparison {
    * The outcome of comparing one span.
    *
    * @param cost the number of bytes that the span counts against the scrub's rate limit
-   * @param nextKey the key at which the next span starts. Empty after the last span, or if the
-   *     comparison could not be carried out
+   * @param nextKey the key at which the next span starts. Empty after the last span. It may also be
+   *     empty if the comparison could not be carried out
    */
   record Span(ComparisonResult verdict, int cost, Optional<Bytes> nextKey) {
     static final Span UNKNOWN = new Span(ComparisonResult.UNKNOWN, 0, Optional.empty());
@@ -116,9 +116,9 @@ final class ReplicaComparison {
   }
 
   /**
-   * Returns true if the replica is known to be a member of its group. The result is false while
-   * this node does not know the members, and for a replica that has been moved to another node and
-   * is about to be deleted from this node.
+   * Returns true if the {@link Placement} lists the replica as a member of its group. The result is
+   * false while this node does not know the members, and for a replica that has been moved to
+   * another node and is about to be deleted from this node.
    */
   boolean isMember(Replica replica) {
     return peersOf(replica).contains(replica.peer());
@@ -126,8 +126,8 @@ final class ReplicaComparison {
 
   /**
    * Compares about {@code maxBytes} of a local replica's data, starting at the key {@code from}. If
-   * a majority of the replicas agrees on different data, the local replica is marked as damaged,
-   * which stops it.
+   * the result is {@link ComparisonResult#OUTVOTED}, which means that a majority of the replicas
+   * agrees on different data, the local replica is marked as damaged, which stops it.
    */
   CompletableFuture<Span> compare(Replica replica, Bytes from, int maxBytes) {
     var peers = peersOf(replica);

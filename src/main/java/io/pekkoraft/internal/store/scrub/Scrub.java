@@ -86,8 +86,8 @@ public final class Scrub {
   }
 
   /**
-   * Runs an additional pass immediately, without a rate limit. If a check of a replica is already
-   * partly done, it continues from its current position.
+   * Runs an additional pass without a rate limit. The pass normally starts immediately. If a check
+   * of a replica is already partly done, it continues from its current position.
    *
    * @return a stage that completes with false if a check could not be completed or ended with
    *     unrepaired corruption, and with true otherwise

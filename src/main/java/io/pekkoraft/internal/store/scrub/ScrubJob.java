@@ -42,8 +42,8 @@ final class ScrubJob implements BackgroundJob {
 
   private enum Task {
     /**
-     * Starts a new scrub pass if one is due, and runs the checks of the current pass that have not
-     * been completed yet.
+     * Runs the checks of the current scrub pass that have not been completed yet. If a new pass is
+     * due, this task normally starts that pass first.
      */
     PASS,
 
@@ -58,8 +58,8 @@ final class ScrubJob implements BackgroundJob {
 
     /**
      * Checks this node's damaged write-ahead log again. Once the Raft peers that keep their entries
-     * in that log have taken new snapshots, they no longer need the damaged part, and the check can
-     * repair the log.
+     * in that log have taken new snapshots, they normally no longer need the damaged part, and the
+     * check can repair the log.
      */
     DAMAGED_WAL
   }

@@ -61,8 +61,8 @@ final class ScrubPosition {
    * @param databaseNumber identifies the replica's database to which this progress applies. If a
    *     copy from another node replaces the database, the check starts from the beginning
    * @param beganMillis the time at which the check started, in milliseconds since 1970
-   * @param lastTable the number of the table that was verified last. The check continues with the
-   *     tables that have lower numbers
+   * @param lastTable the number of the table that was verified last, or {@code Long.MAX_VALUE} at
+   *     the start. The check continues with the tables that have lower numbers
    */
   record TablePlace(
       @JsonProperty("generation") long databaseNumber, long beganMillis, long lastTable) {}
@@ -73,8 +73,8 @@ final class ScrubPosition {
    * @param databaseNumber identifies the replica's database to which this progress applies, as in
    *     {@link TablePlace}
    * @param beganMillis the time at which the comparison started, in milliseconds since 1970
-   * @param nextKey the key at which the comparison continues. The comparison has found no
-   *     difference in the data before this key
+   * @param nextKey the key at which the comparison continues. The comparison has confirmed this
+   *     replica's data before this key
    */
   record KeyPlace(
       @JsonProperty("generation") long databaseNumber, long beganMillis, byte[] nextKey) {

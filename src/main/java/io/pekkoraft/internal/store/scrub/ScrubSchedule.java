@@ -68,8 +68,8 @@ final class ScrubSchedule {
   }
 
   /**
-   * Records the number of bytes that a whole pass has to read, and returns the rate at which the
-   * pass should read, in bytes per second.
+   * Records the estimated size of a whole pass in bytes, and returns the rate at which the pass
+   * should read, in bytes per second.
    */
   long plan(long bytes) {
     passBytes = bytes;

@@ -88,17 +88,18 @@ public final class ScrubStatus implements Extension {
 
   /**
    * Returns the directories of the quarantined databases (replica databases that were taken out of
-   * service) whose data differed from the majority of their group. Their data may still be the
-   * correct version, so the node keeps them until an operator or an erasure allows their deletion.
-   * An erasure removes the bytes of deleted data from all files of the node.
+   * service) that are being kept because their data differed from the majority of their group.
+   * Their data may still be the correct version, so the node keeps them until an operator or an
+   * erasure allows their deletion. An erasure removes the bytes of deleted data from all files of
+   * the node.
    */
   public List<String> outvoted() {
     return outvoted;
   }
 
   /**
-   * Returns advice for the operator if scrub passes do not finish within their interval, and empty
-   * otherwise.
+   * Returns advice for the operator if scrub passes take too long for their interval, or are
+   * expected to take too long. Otherwise returns empty.
    */
   public Optional<String> late() {
     return late;

@@ -113,7 +113,7 @@ record SpanComparison(
         some -> verdict(own, some) == ComparisonResult.SOUND;
     // The cost is the number of bytes that count toward the scrub's limit on this node's read rate.
     // The other replicas run their own comparisons, and may ask this node to read the same span for
-    // them. To allow for those reads, count the span once for each replica.
+    // them. To allow for those reads, count the span once for each replica that takes part.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
         .thenCompose(
@@ -139,10 +139,11 @@ record SpanComparison(
 
   /**
    * Selects the smallest set of other replicas whose digests, if they match, form a majority for
-   * this node's data. A replica that was copied from another node would repeat any corruption of
-   * its source, so it does not count toward a majority until a comparison has confirmed its data.
-   * Such copies are not selected. Replicas with the newest batches are preferred, because they have
-   * the least to wait for, and ties are broken at random to spread the work.
+   * this node's data. If too few replicas are available, the result is too small for a majority. A
+   * replica that was copied from another node would repeat any corruption of its source, so it does
+   * not count toward a majority until a comparison has confirmed its data. Such copies are not
+   * selected. Replicas with the newest batches are preferred, because they have the least to wait
+   * for, and ties are broken at random to spread the work.
    *
    * @param isOwnCopy true if this node's replica is such a copy, so that one more replica is needed
    */

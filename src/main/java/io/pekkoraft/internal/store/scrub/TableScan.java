@@ -22,8 +22,8 @@ import java.util.zip.CRC32C;
  * makes the scan throw. {@link #damage} is therefore always empty.
  *
  * <p>The tables are read from newest to oldest, and a resumed scan continues with the tables that
- * are older than the last verified one. It therefore ignores tables that were written in the
- * meantime, which could otherwise prevent it from ever finishing.
+ * are older than the last verified one. It therefore normally ignores tables that were written in
+ * the meantime, which could otherwise prevent it from ever finishing.
  */
 final class TableScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;

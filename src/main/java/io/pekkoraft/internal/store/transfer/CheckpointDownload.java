@@ -43,11 +43,11 @@ import org.slf4j.LoggerFactory;
  * the snapshot and continues with the Raft log.
  *
  * <p>After a failure or a restart, the download normally opens its checkpoint again and continues
- * from the data that is already on disk. If the source keeps failing, the download opens a new
- * checkpoint at the leader. {@link DownloadState} defines the states and transitions, and {@link
- * DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue} calls this class. That queue
- * normally lets the downloads of a node run one at a time, and the download that is allowed to run
- * <em>has the turn</em>.
+ * from the data that is already on disk. If the source keeps failing, the download normally opens a
+ * new checkpoint at the leader. {@link DownloadState} defines the states and transitions, and
+ * {@link DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue} calls this class.
+ * That queue normally lets the downloads of a node run one at a time, and the download that is
+ * allowed to run <em>has the turn</em>.
  */
 final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;
@@ -71,7 +71,7 @@ final class CheckpointDownload {
   /**
    * A series of failures during which the download has made no progress.
    *
-   * @param sinceNanos the time of the first failure
+   * @param sinceNanos the approximate time of the first failure
    * @param reason the reason for the latest failure
    */
   private record Failure(long sinceNanos, String reason) {}
@@ -151,7 +151,7 @@ final class CheckpointDownload {
 
   /**
    * Records that the local peer needs the data up to {@code batch}. This method is called for each
-   * snapshot that a leader offers to the peer.
+   * snapshot that a leader offers and that the peer cannot install yet because its data is behind.
    *
    * <p>The leader repeats its offer regularly until the peer has installed the snapshot. If the
    * offers resume after an unusually long pause, this node was probably cut off from the network. A
@@ -272,9 +272,9 @@ final class CheckpointDownload {
    * have the requested data yet.
    *
    * <p>The download ends at once if it has no unfinished copy on disk and no running peer has
-   * requested it. This happens if the replica has been removed from this node. It also happens when
-   * the node starts, because the queue then creates a download for every replica to look for
-   * unfinished copies.
+   * requested it. This happens, for example, if the replica has been removed from this node. It
+   * also happens when the node starts, because the queue then creates a download for every replica
+   * to look for unfinished copies.
    *
    * @param position the last batch that the local peer has applied, or empty while that peer is not
    *     running
@@ -308,7 +308,7 @@ final class CheckpointDownload {
     var leader = request.orElseThrow().leader();
     // Reopen the earlier checkpoint only if its unfinished copy still exists. The copy may have
     // been discarded by an erasure, which removes deleted data from the node's files. Fetching the
-    // same checkpoint again would bring that data back.
+    // same checkpoint again could bring that data back.
     var earlier = replica.unfinishedCopy();
     if (earlier.isEmpty()) {
       opening = openAt(leader, Optional.empty());
@@ -325,9 +325,9 @@ final class CheckpointDownload {
   /**
    * Returns the checkpoint reopened at the former source (the peer from which the unfinished copy
    * came), or opens a checkpoint at the leader if the former source is still failing at the
-   * {@linkplain #sourceDeadlineNanos deadline}. A pending request to the former source is awaited
-   * for at most one retry interval beyond that deadline. The switch is urgent, because the group
-   * may need this replica to form a quorum.
+   * {@linkplain #sourceDeadlineNanos deadline}. A pending request to the former source times out
+   * one retry interval after that deadline. If the deadline has already passed, the interval counts
+   * from this call. The switch is urgent, because the group may need this replica to form a quorum.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
@@ -501,8 +501,8 @@ final class CheckpointDownload {
       // The local peer reports such a failure itself.
       return Next.after(DownloadTimeout.MIN);
     }
-    // If a request to the source has timed out, date the failure back, because the source has
-    // already been unresponsive for at least the minimum reply timeout.
+    // If a request to the source has timed out, date the failure back, because the request has
+    // already gone unanswered for at least the minimum reply timeout.
     var isSilent = ExceptionCauses.unwrapped(cause) instanceof TimeoutException;
     reportFailure(
         ExceptionCauses.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));

@@ -133,7 +133,7 @@ final class CheckpointLeases implements BackgroundJob {
 
   /**
    * Returns the total size of the checkpoint's files that are not current table files of the
-   * replica. These files stay on disk only because of the checkpoint.
+   * replica. These files normally stay on disk only because of the checkpoint.
    */
   private static long replacedBytes(Replica replica, Checkpoint checkpoint) {
     var live = Set.copyOf(replica.files().tables());

@@ -37,10 +37,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <em>lease</em>, which the reader's requests renew. The serving node deletes the checkpoint when
  * the lease expires.
  *
- * <p>The reader is either a backup, or a node that copies a replica from another node. It first
- * reads the files of a checkpoint, and then the batches that the replica has applied since the
- * checkpoint was created. Each request is self-contained, so it can be retried. {@link
- * CheckpointHolder} handles the requests on the serving node.
+ * <p>The reader is either a backup, or a node that copies a replica from another node. It reads the
+ * files of a checkpoint, and also the batches that the replica has applied since the checkpoint was
+ * created. Each request is self-contained, so it can be retried. {@link CheckpointHolder} handles
+ * the requests on the serving node.
  *
  * <p>This class is thread-safe and never blocks.
  */

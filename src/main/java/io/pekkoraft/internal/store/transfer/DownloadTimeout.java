@@ -14,7 +14,8 @@ import java.time.Duration;
  *
  * <p>A download starts when the leader offers the local Raft peer a snapshot. The snapshot does not
  * contain the replica's data, so the peer requests that data from the download. The leader repeats
- * its offer until the peer has installed the snapshot, and each offer repeats the request.
+ * its offer until the peer has installed the snapshot. While the peer lacks the data, each offer
+ * makes the peer repeat its request.
  *
  * <p>Two other timeouts discard no work when they expire, so they are always {@link #MIN}:
  *
@@ -28,8 +29,8 @@ import java.time.Duration;
  * In two situations, the timeout is always {@link #MAX}:
  *
  * <ul>
- *   <li>When the peer stops requesting the data before the copy is complete, the download waits
- *       this long for another request, and then discards the copied files.
+ *   <li>When the peer stops requesting the data before the replica has received it, the download
+ *       waits this long for another request, and then discards the copied files.
  *   <li>When the disk is too small, the download waits this long for free space, and then starts a
  *       new attempt.
  * </ul>
@@ -42,7 +43,7 @@ final class DownloadTimeout {
   /**
    * The longest timeout. It equals the time for which the source keeps an unused checkpoint (the
    * snapshot of the source's database files that is being copied). After that time, the source has
-   * deleted the checkpoint, and waiting is useless.
+   * normally deleted the checkpoint, and waiting is useless.
    */
   static final Duration MAX = CheckpointLeases.LONG;
 

@@ -23,8 +23,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * A background job that runs the {@link CheckpointDownload}s of a node. Each download copies a
- * replica from another node (its source), because the local replica is new or too far behind to
- * catch up from the Raft log.
+ * replica from another node (its source), for example because the local replica is new or too far
+ * behind to catch up from the Raft log.
  *
  * <p>The downloads take turns. Two concurrent downloads would each take twice as long, and their
  * sources would have to retain twice as many writes in the meantime. A download that has stalled
@@ -37,7 +37,7 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   private final Map<String, CheckpointDownload> copies = new TreeMap<>();
 
   /**
-   * The progress of each download, by replica name. The peers read this map directly, because they
+   * The progress of the downloads, by replica name. The peers read this map directly, because they
    * cannot wait for a reply from the job's actor. Only this job writes to it.
    */
   private final Map<String, CopyProgress> published = new ConcurrentHashMap<>();
@@ -61,7 +61,7 @@ public final class ReplicaCopyQueue implements BackgroundJob {
    * replica copies to it. Call this method before the peers start.
    *
    * @param nodeOf returns the address of a peer's node, or empty if there is no cluster
-   * @throws IllegalArgumentException if the configured copy rate is invalid
+   * @throws IllegalArgumentException if the configured copy rate is too low
    */
   public static void start(
       ActorSystem<?> system,
@@ -171,11 +171,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
    * chooses the wait with the lowest key, and advances all downloads when that wait ends.
    *
    * <p>The key of a delay is its length. The key of a wait for a reply is one nanosecond, so that a
-   * download continues as soon as its reply arrives.
+   * download normally continues as soon as its reply arrives.
    *
-   * <p>A late reply does not block the downloads that asked for a delay. The leader of a replica
-   * that is behind offers its Raft snapshot again and again. At each offer, the local peer repeats
-   * its request for the download, which wakes this job.
+   * <p>A late reply normally does not block the other downloads, because the leader of a replica
+   * that is behind offers its Raft snapshot again and again. These offers make the local peer
+   * repeat its request for the download, which wakes this job.
    */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);

@@ -25,10 +25,10 @@ public final class EventWriter {
   }
 
   /**
-   * Submits requests for execution, which is linearizable unless a request accepts stale data.
-   * Requests for the same persistence id are executed one at a time, in the order of the calls. A
-   * request is rejected if the group has recorded that the sending node was evicted from the
-   * cluster (see {@link NodeFencing}).
+   * Submits requests for execution. The execution is normally linearizable. One exception is a
+   * request that accepts stale data. Requests for the same persistence id are executed one at a
+   * time, in the order of the calls. A request is rejected if the group has recorded that the
+   * sending node was evicted from the cluster (see {@link NodeFencing}).
    */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));
@@ -51,8 +51,9 @@ public final class EventWriter {
    * of the same persistence id.
    *
    * @param limit the time after which the writer resumes by itself
-   * @param onDrained runs as soon as no proposed batch of writes is waiting for its commit, unless
-   *     the writer resumes first. It must not block
+   * @param onDrained runs once the writer is no longer waiting for the commit of any proposed batch
+   *     of writes, or of any write that has been assigned its offsets. It does not run if the
+   *     writer resumes first. It must not block
    * @return an action that resumes the writer early
    */
   public Runnable pause(Duration limit, Runnable onDrained) {
@@ -63,10 +64,10 @@ public final class EventWriter {
 
   /**
    * Checks whether the group has finished writing. This is meant for a node that is closed, which
-   * means that it rejects new writes, for example during a shutdown of the cluster. The result is
-   * true if this writer is the group's current writer and no write is still in progress. Every
-   * write that this writer or an earlier writer of the group has started has then been committed or
-   * has failed permanently.
+   * means that it rejects new writes, for example during a shutdown of the cluster. On such a node,
+   * the result is true if this writer is the group's current writer and no write is still in
+   * progress. Every write that this writer or an earlier writer of the group has started has then
+   * been committed or has failed permanently.
    *
    * <p>The check submits a {@link Watch}, which is a request to read the group's last offset. On a
    * closed node, the writer rejects this request while the group has uncommitted writes, so a
@@ -84,8 +85,8 @@ public final class EventWriter {
   }
 
   /**
-   * Returns true if a running peer on this node considers itself the group's leader. The peer may
-   * have been deposed without knowing it.
+   * Returns true if a running peer on this node considers itself the group's leader, according to
+   * the peer's latest notification. The peer may have been deposed without knowing it.
    */
   public boolean isLeading() {
     var leader = leading;

@@ -153,9 +153,10 @@ final class HeldWaits {
   // The requests of readers that wait for a view.
 
   /**
-   * Answers a {@link WaitingRead} with its result. If the result contains an obstacle (a reason to
-   * keep waiting) and the request's hold time has not expired, the request is held instead. If a
-   * write may already have removed that obstacle, the request is decided again at once.
+   * Answers a {@link WaitingRead} with its result, unless the result contains an obstacle (a reason
+   * to keep waiting) and the request's hold time has not expired. In that case, the request is
+   * held. If a write may already have removed the obstacle, however, the request is decided again
+   * at once.
    */
   @SuppressWarnings("unchecked") // A decision always has the result type of its request.
   void onDecided(WriterRequest job, Object result) {

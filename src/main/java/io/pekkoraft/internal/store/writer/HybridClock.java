@@ -24,15 +24,15 @@ import io.pekkoraft.internal.store.Offsets;
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
-   * The tolerance in the computation of the bias. The bias is the lead of the highest known offset
-   * over the time, plus this tolerance, rounded down to a multiple of the step of 20 s. The lead
-   * shrinks while the node sees no new offset. Without the tolerance, the shortest pause could
-   * therefore lower the bias by a whole step. With it, a bias of 3600 s is kept until the lead
-   * falls below 3596 s.
+   * The tolerance in the computation of the bias. The bias is normally computed as the lead of the
+   * highest known offset over the time, plus this tolerance, rounded down to a multiple of the step
+   * of 20 s. The lead shrinks while the node sees no new offset. Without the tolerance, the
+   * shortest pause could therefore lower the bias by a whole step. With it, a bias of 3600 s is
+   * kept until the lead falls below 3596 s.
    *
    * <p>The tolerance must be a small fraction of a step. A node whose time is slightly behind sees
    * a slightly larger lead in the offsets of the other nodes. With a large tolerance, that lead
-   * plus the tolerance would reach the next step, and the nodes would keep raising each other's
+   * plus the tolerance could reach the next step, and the nodes would keep raising each other's
    * bias.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
@@ -53,10 +53,10 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * Advances the logical clock (the highest offset that the node has seen) while the bias is above
-   * 0, even if the node is idle. The bias is derived from the distance between that offset and the
-   * time. On idle nodes, the distance and the bias would otherwise shrink, and would do so at
-   * different moments on different nodes. Call this method about once a second.
+   * Advances the logical clock (the highest offset that the node has seen) even if the node is
+   * idle, but only while the bias is above 0. The bias is derived from the distance between that
+   * offset and the time. On idle nodes, the distance and the bias would otherwise shrink, and would
+   * do so at different moments on different nodes. Call this method about once a second.
    */
   public void keepBias() {
     var baseline = time.baselineMicros();

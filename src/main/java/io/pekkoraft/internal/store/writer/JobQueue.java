@@ -161,8 +161,8 @@ final class JobQueue {
    * <p>A sweep of the view guarantees that the change is complete, for two reasons. The jobs of one
    * id run in order, so the sweep runs after a write that is still applying the change. And besides
    * removing keys, the sweep applies any steps that are still left, for example after a crash. This
-   * method therefore queues a sweep for the persistence id under which the view is stored, and
-   * repeats the read after the sweep. If the sweep fails, the read fails too.
+   * method therefore makes sure that a sweep is queued for the persistence id under which the view
+   * is stored, and repeats the read after the sweep. If the sweep fails, the read fails too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {

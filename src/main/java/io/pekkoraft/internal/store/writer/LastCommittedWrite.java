@@ -31,9 +31,9 @@ public final class LastCommittedWrite {
   private LastCommittedWrite() {}
 
   /**
-   * Returns the time of the peer's last write that is certainly committed, in milliseconds since
-   * 1970. Returns empty if the log entries in {@code details} contain no event or durable state
-   * that is certainly committed.
+   * Returns the time of the peer's last event or durable state that is certainly committed, in
+   * milliseconds since 1970. Returns empty if the log entries in {@code details} contain no such
+   * event or durable state.
    */
   public static Optional<Long> timeIn(PeerDetails details) {
     var batches = new ArrayList<Batch>();

@@ -26,7 +26,7 @@ import java.util.function.ToLongFunction;
  * <p>A watch can subscribe to feeds, and can choose to wait only for writes to those feeds. A feed
  * is the ordered sequence of entries that one query reads, such as all events with one tag. The
  * reply can contain pages with the new entries of the subscribed feeds. A node's live queries share
- * a watch, so the number of watches does not grow with the number of queries.
+ * a watch, so the number of watches does not grow with the number of live queries.
  */
 final class PendingWatches {
   /**
@@ -116,9 +116,10 @@ final class PendingWatches {
    * Raises the watermark toward the offsets that the held watches wait for, and answers each watch
    * whose condition is met.
    *
-   * @param propose adds mutations to the writer's next batch of writes, and returns the number of
-   *     that batch. The writer may first have to commit an upper bound for the watermark, so that
-   *     the next leader's writer keeps the promise too; see {@link Watermark#raiseTo}
+   * @param propose adds mutations to a batch of writes that has not been proposed yet, and returns
+   *     the number of that batch. The writer may first have to commit an upper bound for the
+   *     watermark, so that the next leader's writer keeps the promise too; see {@link
+   *     Watermark#raiseTo}
    */
   void advance(ToLongFunction<Mutations> propose) {
     for (var waiting = held.iterator(); waiting.hasNext(); ) {

@@ -57,7 +57,7 @@ final class ReadConfirmations {
   /**
    * Answers a request that has changed nothing, normally after a confirmation. No confirmation is
    * needed if the request accepts stale data. Nor is one needed for a page of a query if the
-   * replica has stored all writes up to the last requested offset (position in the order of all
+   * replica's last write is at or above the last requested offset (position in the order of all
    * writes), because a later writer assigns only higher offsets and cannot add an event to that
    * page.
    */

@@ -39,17 +39,17 @@ final class RecentWrites {
 
   /**
    * The offset above which all changes are remembered. It is {@code Long.MAX_VALUE} until {@link
-   * #startRemembering} is called, and afterwards rises whenever the oldest change is dropped. If a
-   * node's watch asks about earlier writes, the reply cannot show which queries they concern, so
-   * all live queries of that node must request their new events.
+   * #startRemembering} is called, and afterwards rises as the oldest changes are dropped. If a
+   * node's watch asks about earlier writes, the reply cannot show which queries they concern. Each
+   * of the node's live queries that reads this group must then request its new events.
    */
   private long rememberedAfter = Long.MAX_VALUE;
 
   private long lastOffset;
 
   /**
-   * Creates an empty history for one {@link WriterSession}, which lasts as long as this node is the
-   * only one that executes the group's writes.
+   * Creates an empty history for one {@link WriterSession}, which is one period in which this node
+   * is the only one that executes the group's writes.
    *
    * @param begunAt the group's last committed offset at the start of the session. The topics of the
    *     writes up to this offset are unknown, so those writes may concern any query

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 /**
  * Decides the requests of a {@link WriterSession} without blocking the <em>writer</em>, which is
  * the actor on the leader's node that executes the requests to one Raft group of the event store. A
- * session lasts as long as this actor is the group's only writer. To decide a request is to
+ * session is one period in which this actor is the group's only writer. To decide a request is to
  * evaluate it with the {@link RequestRules}, which yields a result, a rejection, or changes to
  * write.
  *
@@ -92,9 +92,9 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   }
 
   /**
-   * Starts the reads for the queued requests that need stored data. A batch of writes reaches the
-   * storage engine only some time after Raft has committed it, so each read first waits until
-   * {@code lastCommittedBatch} is visible.
+   * Starts reads for the queued requests that need stored data. A batch of writes reaches the
+   * storage engine only some time after Raft has committed it, so each read asks for data that
+   * includes {@code lastCommittedBatch}.
    */
   void startReads(long lastCommittedBatch) {
     reads.start(lastCommittedBatch);

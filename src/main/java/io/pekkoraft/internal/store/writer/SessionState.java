@@ -2,8 +2,8 @@ package io.pekkoraft.internal.store.writer;
 
 /**
  * The state of a {@link WriterSession}, which determines the kinds of requests that the session
- * executes. A session executes the requests to one group of the event store for as long as this
- * node is the only one that may propose the group's writes.
+ * executes. A session executes the requests to one group of the event store during one period in
+ * which this node is the only one that may propose the group's writes.
  */
 enum SessionState {
   /** The session executes reads and writes. */

@@ -12,9 +12,9 @@ import java.util.Optional;
 /**
  * Determines which subscriptions of one {@link Watch} are affected by new writes. A watch is the
  * long poll that a node sends to a Raft group of the event store on behalf of the node's live
- * queries. The group's leader holds the watch instead of answering it at once. Each subscription of
- * the watch selects a feed (the entries that one query reads) by slice range and topic. A topic is
- * what the query selects, such as a tag or an entity type.
+ * queries. The group's leader may hold the watch instead of answering it at once. Each subscription
+ * of the watch selects a feed (the entries that one query reads) by slice range and topic. A topic
+ * is what the query selects, such as a tag or an entity type.
  *
  * <p>In a busy group, a watch may be held during thousands of writes to other feeds. The matcher
  * therefore remembers how far it has examined the {@link RecentWrites}, and examines each write

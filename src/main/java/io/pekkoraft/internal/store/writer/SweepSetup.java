@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * deleted events from the database, but retains them for a limited time if a projection has not
  * processed the events yet.
  *
- * @param maxHold the maximum time for which deleted events are retained for projections
+ * @param maxHold the normal limit on the time for which deleted events are retained for projections
  * @param startNanos the time at which this node started, by the monotonic clock
  */
 public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
@@ -44,9 +44,10 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   }
 
   /**
-   * Returns the time after a deletion at which its events are removed even if a projection still
-   * needs them. It is {@link #maxHold} minus the longest pause between rounds, because the next
-   * round could otherwise be too late to meet that limit.
+   * Returns the age at which a deletion expires. A sweeper's round normally removes the events of
+   * an expired deletion even if a projection still needs them. This age is {@link #maxHold} minus
+   * the longest pause between rounds, because the next round could otherwise be too late to meet
+   * that limit.
    */
   Duration expiry() {
     return maxHold.minus(maxPause());
@@ -54,9 +55,9 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
 
   /**
    * Returns true if, at the monotonic time {@code nanos}, the node is still in the grace period
-   * after its start. During that period, deleted events are retained for projections even if their
-   * deletion is older than {@link #expiry}. After a long downtime or a restore, all deletions may
-   * be that old, although the projections have not had a chance to run yet.
+   * after its start. During that period, deleted events are normally retained for projections even
+   * if their deletion is older than {@link #expiry}. After a long downtime or a restore, all
+   * deletions may be that old, although the projections have not had a chance to run yet.
    */
   boolean isStarting(long nanos) {
     return nanos - startNanos < Collections.min(List.of(GRACE, maxHold.dividedBy(4))).toNanos();

@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  * writes.
  *
  * <p>A sweeper belongs to a {@link WriterSession}, which executes the group's requests on the
- * leader's node. The sweeper works in rounds, with a pause before each round. It is idle while no
- * events are retained. A round has these steps:
+ * leader's node. The sweeper works in rounds, with a pause before each round. It becomes idle when
+ * it finds that no events are retained. A round has these steps:
  *
  * <ol>
  *   <li>Ask all groups of the event store for the progress of their projections. A projection may
@@ -43,10 +43,10 @@ import java.util.function.LongSupplier;
  *       page.
  * </ol>
  *
- * Offsets are taken from the node's {@link HybridClock}. Each reply in step 1 advances that clock
- * to at least the highest offset that the replying node knows of. A sweep therefore gets a higher
- * offset than the writes with which the projections stored their progress. As a result, a restore
- * to a point in time never includes the sweep without those writes.
+ * Offsets are taken from the node's {@link HybridClock}. Each successful reply in step 1 advances
+ * that clock to at least the highest offset that the replying node knows of. A sweep therefore gets
+ * a higher offset than the writes with which the projections stored their progress. As a result, a
+ * restore to a point in time never includes the sweep without those writes.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
@@ -156,10 +156,10 @@ final class Sweeper {
   }
 
   /**
-   * Starts a round by reading the progress of the projections. If there has been a deletion since
-   * the last successful read, the read must be linearizable, so that it includes every projection
-   * that started before the deletion. Other rounds use stale reads, which save each group a round
-   * trip to its followers.
+   * Starts a round by reading the progress of the projections. If a new deletion has left keys in
+   * the store since the last successful read started, the read must be linearizable, so that it
+   * includes every projection that started before the deletion. Other rounds normally use stale
+   * reads, which save each group a round trip to its followers.
    */
   void beginRound() {
     if (!session.hasEnded()) {
@@ -271,7 +271,7 @@ final class Sweeper {
    * Records the result of the round, and schedules the next round if necessary. A sweep may remove
    * only the older deleted events of a persistence id, because a projection still needs the newer
    * ones. The sweeper does not check the outcome of a sweep. It therefore becomes idle only after a
-   * round that has found no keys of deleted events, and during which no deletion has occurred.
+   * round that has found no keys of deleted events, and during which no write has left such keys.
    */
   private void endRound() {
     var sweptTo = Math.min(round.beganAt, round.oldestDeletion - 1);

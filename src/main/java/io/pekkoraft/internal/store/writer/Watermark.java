@@ -43,8 +43,8 @@ final class Watermark {
 
   /**
    * The maximum size of {@link #spans}, which bounds its memory. Forgetting a span is harmless:
-   * {@link #boundaryFrom} then returns a later offset, so that a finite query, such as {@code
-   * currentEventsByTag}, ends slightly later.
+   * {@link #boundaryFrom} may then return a later offset, so that a finite query, such as {@code
+   * currentEventsByTag}, ends later.
    */
   private static final int MAX_SPANS = 1024;
 

@@ -17,7 +17,7 @@ import java.util.function.IntSupplier;
 /**
  * Assigns offsets to the writes of a {@link WriterSession}, and adds the writes to the {@link
  * BatchPipeline} in the order of these offsets. An offset is a position in the order of all writes,
- * and queries order events by offset. A writer session lasts for as long as one node is the only
+ * and queries order events by offset. A writer session is one period in which a node is the only
  * writer of a Raft group of the event store, and the pipeline replicates its writes in batches. A
  * write consists of <em>steps</em>, which are sets of puts and deletes that each fit into a batch.
  * Only a large write has more than one step.
@@ -73,8 +73,8 @@ final class WriteSequencer {
    * A write that waits for the commit of its batch.
    *
    * @param result the reply that the client receives after the commit. Some requests need more than
-   *     one write. For those, {@code followUp} makes the writer execute the request again instead
-   *     of replying
+   *     one write. After each of these writes except the last, {@code followUp} makes the writer
+   *     execute the request again instead of replying
    * @param head the new head record (the sequence numbers) of the persistence id, if the write
    *     changes it
    */

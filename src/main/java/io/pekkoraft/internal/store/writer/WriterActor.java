@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
  * which succeeds only if that peer is the leader. This attempt is called a <em>claim</em>. The
  * command starts a new <em>epoch</em> in the group's state machine, the {@link Fence}, which from
  * then on rejects the batches of earlier writers. The actor then reads the state that those writers
- * have stored (the {@link WriterHandover}), waits until its clock can be used (see {@link
- * #checkClock}), and executes requests in a {@link WriterSession}.
+ * have stored (the {@link WriterHandover}), waits for a limited time until its clock can be used
+ * (see {@link #checkClock}), and executes requests in a {@link WriterSession}.
  *
  * <pre>
  * idle ──▶ claiming ──▶ waitingForClock ──▶ writing
@@ -71,9 +71,9 @@ import org.jspecify.annotations.Nullable;
  *
  * When a session stops, its batches in flight are <em>in doubt</em>: Raft may or may not commit
  * them. The next {@code BeginEpoch} command resolves the doubt, because the fence then shows the
- * last batch that it accepted in the previous epoch. A deposed writer therefore polls the fence
- * until the next writer has started its epoch. As a rule, the outcome of a write stays unknown only
- * if the local peer cannot reach a leader in time.
+ * last batch that it accepted in the previous epoch. A deposed writer therefore polls the fence,
+ * for a limited time, until the next writer has started its epoch. As a rule, the outcome of a
+ * write stays unknown only if the local peer cannot reach a leader in time.
  */
 final class WriterActor {
   /**
@@ -98,15 +98,15 @@ final class WriterActor {
   private final Set<Pause> pauses = new LinkedHashSet<>();
 
   /**
-   * The requests to pause writing whose {@code onDrained} callback has not run yet, because they
-   * are waiting for the batches in flight.
+   * The active requests to pause writing whose {@code onDrained} callback has not run yet, because
+   * they are waiting for the batches in flight.
    */
   private final List<Pause> undrained = new ArrayList<>();
 
   /**
    * The local peer that most recently became the leader. It is kept after the peer is deposed,
-   * because the peer then rejects {@code BeginEpoch} with an error that names the new leader, and
-   * the waiting requests receive that error.
+   * because the peer then rejects {@code BeginEpoch} with an error that names the new leader if it
+   * is known, and the waiting requests receive that error.
    */
   private Optional<LocalReplica> replica = Optional.empty();
 
@@ -257,8 +257,8 @@ final class WriterActor {
   }
 
   /**
-   * Sends a {@link Flush} to this actor, unless one is already queued. The flush is processed after
-   * the messages that are now in the mailbox, so their writes can share a batch.
+   * Sends a {@link Flush} to this actor, unless one is already queued. A new flush is processed
+   * after the messages that are now in the mailbox, so their writes can share a batch.
    */
   private void requestFlush() {
     if (!isFlushQueued) {
@@ -362,8 +362,8 @@ final class WriterActor {
    * Starts the session, or first waits for the clock, from which the offsets that order the writes
    * are derived. There are two waits.
    *
-   * <p>First, the writer waits for at most {@code patience} until the clock has been checked
-   * against other nodes. Offsets can never decrease, so a clock that is wrongly ahead would move
+   * <p>First, the writer waits for at most about {@code patience} until the clock has been checked
+   * against other nodes. Offsets can never decrease, so a clock that is wrongly ahead could move
    * them ahead permanently.
    *
    * <p>Second, the previous writer may have reserved offsets slightly ahead of its clock, and the

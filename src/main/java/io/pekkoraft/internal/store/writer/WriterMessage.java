@@ -34,8 +34,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   /**
    * A timer message that is scheduled when one of the actor's message handlers has thrown an
-   * exception, which ends any session or claim. The actor then tries to become the writer again,
-   * even if no request is waiting.
+   * exception, which ends any session or claim. The actor then normally tries to become the writer
+   * again, even if no request is waiting.
    */
   record ClaimDue() implements WriterMessage {}
 
@@ -96,7 +96,7 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   /**
    * A timer message for a new writer that is waiting until its node's clock has been compared with
    * the clocks of other nodes. The writer waits because the offsets that order its writes are
-   * derived from the clock and can never decrease. A clock that is wrongly ahead would move them
+   * derived from the clock and can never decrease. A clock that is wrongly ahead could move them
    * ahead permanently.
    *
    * @param patience how much longer the writer waits before it continues without the comparison

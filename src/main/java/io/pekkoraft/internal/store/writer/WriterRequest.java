@@ -42,7 +42,7 @@ public final class WriterRequest {
   /**
    * The number of times that a {@link WriterSession} stopped while it was executing this request,
    * and the request had not taken effect. A session is a period in which this node is the group's
-   * only writer. The next session can execute the request again.
+   * only writer. The next session can normally execute the request again.
    */
   int attempts;
 
@@ -51,7 +51,7 @@ public final class WriterRequest {
 
   /**
    * The object that has taken this request from the {@link JobQueue}, and must answer it or return
-   * it to the queue. Null if the request has not been taken.
+   * it to the queue. Null if there is no such object.
    */
   @Nullable Object holder;
 

@@ -92,7 +92,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A view is <em>partly changed</em> while a large update of its rows, which spans several
  *       batches, is unfinished. The read is repeated when the update is complete.
  *   <li>In {@code confirmations}, a job waits until the fence has shown that the epoch is current.
- *   <li>In {@code waits}, a reader waits until a view has processed the writes that it needs.
+ *   <li>In {@code waits}, a reader waits for a limited time until a view has processed the writes
+ *       that it needs.
  * </ul>
  */
 final class WriterSession {
@@ -256,11 +257,11 @@ final class WriterSession {
    * Returns true if the job is a long poll, such as that of a live query, and may be held by this
    * session.
    *
-   * <p>A poll is not held if the node that sent it has been evicted, because {@link PendingWatches}
-   * answers a held poll without checking the sender. Nor is it held if the local peer has stopped.
-   * {@code PendingWatches} does not check the leadership either, and the message that a stopped
-   * peer is no longer the leader may not have arrived yet. In both cases, the poll is executed like
-   * an ordinary request, and fails.
+   * <p>A poll is not held if the node that sent it is known to be evicted, because {@link
+   * PendingWatches} answers a held poll without checking the sender. Nor is it held if the local
+   * peer has stopped. {@code PendingWatches} does not check the leadership either, and the message
+   * that a stopped peer is no longer the leader may not have arrived yet. In both cases, the poll
+   * is executed like an ordinary request, and fails.
    */
   private boolean mayWaitForWrites(WriterRequest job) {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
@@ -398,8 +399,8 @@ final class WriterSession {
 
   /**
    * Handles the read of the fence that was started to confirm a set of replies. If the session's
-   * epoch is still current, no other writer existed when these replies were computed, so they are
-   * sent.
+   * epoch is still current, no other writer existed when these replies were computed, so they can
+   * be sent.
    */
   void onConfirmed(Confirmed confirmed) {
     var fence = confirmed.fence();

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  *     entities) of all writers
  * @param maxBatchBytes the maximum size of the puts and deletes in one batch. It is normally the
  *     setting {@code max-command-size} plus 63 KiB, so that a batch can hold a value of the maximum
- *     size together with its keys. It is never less than 63 KiB
+ *     size together with its keys
  * @param doubtTimeout how long a writer keeps trying to learn the outcome of the batches that were
  *     in flight when it had to stop writing, for example because this node lost the leadership
  * @param activeFormat returns the cluster's active format version, which determines the formats in

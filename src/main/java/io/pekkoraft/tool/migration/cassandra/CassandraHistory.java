@@ -201,9 +201,9 @@ final class CassandraHistory {
   }
 
   /**
-   * Adds the chosen event to the timeline, and reports where the journal and the tag view disagree
-   * about it. The event also receives the tags that it has only in the tag view, because queries
-   * for these tags used to return it.
+   * Adds the chosen event to the timeline, and reports a difference if the tag view lacks the row
+   * for one of the event's tags or has a different payload for the event. The event also receives
+   * the tags that it has only in the tag view, because queries for these tags used to return it.
    */
   private void keep(Stored row) {
     var event = row.event();

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <p>The source scans whole tables. Queries by persistence id would need a complete list of ids,
  * and the number of events per Cassandra partition with which the plugin was configured. If either
- * were wrong, the queries would silently return too few rows. The scanned rows are sorted by entity
+ * were wrong, the queries could silently return too few rows. The scanned rows are sorted by entity
  * on disk. A {@link CassandraHistory} then decides which events of each entity are kept, and the
  * {@link CassandraTimeline} assigns their offsets.
  */
@@ -85,12 +85,12 @@ public final class CassandraSource implements RowSource {
    * deleted), and finally the snapshots.
    *
    * <p>A running application writes an event to the journal before it copies the event to {@code
-   * tag_views}. It saves a snapshot before it records a deletion, and records the deletion before
-   * it removes the events from the journal. The tables are read in the opposite order, so they
-   * appear consistent although the application may still be writing. An event that was found in
-   * {@code tag_views} is also found in the journal. If an event is missing from the journal because
-   * it was deleted, the metadata table shows that deletion. The snapshot that the entity saved
-   * before the deletion is found too.
+   * tag_views}. It usually saves a snapshot before it records a deletion, and it records the
+   * deletion before it removes the events from the journal. The tables are read in the opposite
+   * order, so they appear consistent although the application may still be writing. An event that
+   * was found in {@code tag_views} is also found in the journal, unless it was deleted. If an event
+   * is missing from the journal because it was deleted, the metadata table shows that deletion. A
+   * snapshot that the entity saved before the deletion is found too, if it still exists.
    */
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {

@@ -37,10 +37,11 @@ final class CassandraTimeline {
           + " --drop-unprojected.";
 
   /**
-   * The facts about the events of one tag, or of all tags, that determine where a projection
-   * continues. {@code lastDropped} is the time of the latest event that the migration omits because
-   * it is in the tag view but not in the journal table. {@code beforeFirstMissing} is the new
-   * offset that precedes the first event that is missing from the tag view.
+   * The facts about the events of one tag, or of all tags, that are needed to translate and check a
+   * projection's offset. {@code lastDropped} is the time of the latest event that was passed to
+   * {@link CassandraTimeline#drop}. Queries by tag used to return such an event, but the migration
+   * omits it. {@code beforeFirstMissing} is the new offset that precedes the first event that is
+   * missing from the tag view.
    */
   private static final class Feed {
     boolean exists;

@@ -46,8 +46,8 @@ record TimeUuid(long ticks, long node) {
   }
 
   /**
-   * Returns an artificial time that precedes all events of a persistence id. If the id has deleted
-   * events, the import writes a placeholder event with the last deleted sequence number. The
+   * Returns an artificial time at which the history of a persistence id starts. If the copied
+   * history begins after deleted events, the import writes a placeholder event for them. The
    * placeholder needs an offset, which is derived from this time. The time is in 2010, before
    * pekko-persistence-cassandra existed. It is derived from a hash of the id, so few other ids have
    * the same time.
@@ -73,7 +73,7 @@ record TimeUuid(long ticks, long node) {
    * Returns the new offset of the event with this time UUID.
    *
    * <p>An import may run several times while the old application is still working, and each run
-   * copies again the entities whose rows or offsets have changed. If events were simply numbered
+   * copies again the events whose offsets have changed. If events were simply numbered
    * consecutively, deleting an event in Cassandra would change all later offsets, and the next run
    * would copy everything again. The offset is therefore derived from the UUID: it consists of the
    * millisecond, the driver's counter within the millisecond, and a few bits of {@code node}. If

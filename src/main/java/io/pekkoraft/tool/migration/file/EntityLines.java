@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 /**
  * Converts the entity, event, snapshot and state lines of an export (the JSON Lines file that
  * {@code ctl export} writes) into rows for the import, and checks that each persistence id has one
- * complete history. It also detects whether events or states have been edited since the export. For
- * this purpose, each exported line has an <em>origin</em> ({@link LineOrigin}), which records the
- * id and the tags with which the line was exported.
+ * complete history. It also looks for edits that were made to events or states after the export.
+ * For this purpose, these lines are exported with an <em>origin</em> ({@link LineOrigin}), which
+ * records their original id and tags.
  *
  * <p>An edit may have dropped a line, or renamed only some of an entity's lines, and the entity
  * would then recover a wrong state. This class therefore tracks on disk which sequence number each
@@ -229,14 +229,13 @@ final class EntityLines {
    * Returns true if a line counts as edited.
    *
    * <p>An exported line has an origin. It is edited if its id or its tags differ from the origin,
-   * or if its offset has been removed. It is also edited if a payload has no {@code base64} field
-   * (the stored bytes), because a user who changes a payload's JSON must delete that field.
+   * or if its offset has been removed. It is also edited if a payload has no {@code base64} value
+   * (the stored bytes), because a user who changes a payload's JSON must delete that value.
    *
-   * <p>A line without an origin was added by the user. It counts as an edit if it specifies an
-   * offset, because the exported projections may already have passed that offset and would miss the
-   * line. This rule does not apply to a file that was written in the export format by other means
-   * than {@code ctl export}. Such a file is recognized by its header, which lacks the offset of the
-   * last write.
+   * <p>A line without an origin is treated as added by the user. It counts as an edit if it
+   * specifies an offset, because the exported projections may already have passed that offset and
+   * would miss the line. This rule does not apply if the file's header lacks the offset of the last
+   * write, which may be the case if the file was written by other means than {@code ctl export}.
    */
   private boolean isEdited(
       Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {

@@ -164,9 +164,9 @@ public final class ExportSource implements RowSource {
 
   /**
    * Drops all projections from the target, where an earlier run of the import may have left them,
-   * and stores the projections of the file. If the file's events or durable states have been
-   * edited, each projection is stored without its offsets and rows, so that it starts from the
-   * first event (see {@link #markAsRebuilt}).
+   * and stores the projections of the file. If an edit of the file's events or durable states has
+   * been detected, each projection is stored with an empty state, so that it starts from the first
+   * event (see {@link #markAsRebuilt}).
    */
   @Override
   public void complete(RaftStorage target, ScanContext scan) {

@@ -44,7 +44,7 @@ final class LinePayloads {
   }
 
   /**
-   * Returns true if the payload has no {@code base64} field. An export contains the bytes of every
+   * Returns true if the payload has no {@code base64} value. An export contains the bytes of every
    * payload, so a user must have edited or written such a payload.
    */
   static boolean isEdited(ExportLine.Value value) {

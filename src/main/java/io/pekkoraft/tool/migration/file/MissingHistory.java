@@ -70,7 +70,7 @@ final class MissingHistory {
    */
   private final DiskTables.Table inheritedMarks;
 
-  /** The offsets from which no query may resume, stored as a set of keys (slice, offset). */
+  /** Individual offsets from which no query may resume, stored as a set of keys (slice, offset). */
   private final DiskTables.Table refusedOffsets;
 
   MissingHistory(ScanContext scan) {
@@ -82,13 +82,13 @@ final class MissingHistory {
   /**
    * Validates and records a deletion mark.
    *
-   * @param topic the hash of the topic that has lost events
+   * @param topic the hash of the topic that may have lost events, or {@link FeedTopic#ANY_TAG}
    * @param offset the highest offset among the deleted events, or {@link
    *     DeletionMark#UNKNOWN_OFFSET}
    * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, for
-   *     example with {@code ctl delete-entity}, or 0 if the events were deleted in another way.
-   *     Unlike other deletions, a removal tells the projections that later start from scratch to
-   *     ignore the entity (see {@link DeletionMark#removedAt})
+   *     example with {@code ctl delete-entity}, or 0 for an ordinary deletion mark. Unlike other
+   *     deletions, a removal tells the projections that later start from scratch to ignore the
+   *     entity (see {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion marker must be positive.");
@@ -97,10 +97,11 @@ final class MissingHistory {
         "The `removedAt` of a deletion marker must be greater than its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
-    // The ANY_SLICE key passes this mark on to the topics into which an edit has moved events (see
-    // inheritMarks). The mark of a removed entity is not passed on. All projections must be rebuilt
-    // after an edited file is imported, and a rebuild that starts from scratch (see
-    // SourceStarts.isFromScratch) ignores the entities that were removed before it.
+    // If the topic is an entity type, the ANY_SLICE key passes this mark on to the topics into
+    // which an edit has moved events of that type (see inheritMarks). The mark of a removed entity
+    // is not passed on. All projections must be rebuilt after an edited file is imported, and a
+    // rebuild that starts from scratch (see SourceStarts.isFromScratch) ignores the entities that
+    // were removed before it.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }
@@ -130,13 +131,14 @@ final class MissingHistory {
   /**
    * Records the topics into which an edit has moved an event by renaming its entity or changing its
    * tags. Deleted events are not in the file, but the same edit might have moved them into these
-   * topics too. Such a topic therefore receives a deletion mark if any events of the former entity
-   * type were deleted, which means that this type has a mark with {@code removedAt} 0 in any slice.
-   * The marks are added later, in {@link #write}, because that condition is known only after the
-   * whole file has been read.
+   * topics too. Such a topic therefore receives a deletion mark if the former entity type has an
+   * ordinary deletion mark (a mark with {@code removedAt} 0) in any slice. The marks are added
+   * later, in {@link #write}, because that condition is known only after the whole file has been
+   * read.
    *
-   * @param exported the id and the tags with which the event was exported
-   * @param now the id and the tags that the event has in the file
+   * @param exported the id and the tags with which the line of an event or of an entity was
+   *     exported
+   * @param now the id and the tags that this line has in the file
    */
   void inheritMarks(LineOrigin exported, LineOrigin now) {
     if (exported.equals(now)) {

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
  * different slice. For example, a row that moves from slice 821 to slice 156 needs the offset of
  * slice 156 in the same microsecond. The slices may belong to different Raft groups of the exported
  * store, and the group of slice 156 may already have assigned that offset to a different row. Rows
- * that change their slice are therefore buffered on disk until all other offsets are known, and are
- * moved to the next free microsecond if their offset is in use.
+ * whose offset must move to another slice are therefore buffered on disk until all other offsets
+ * are known, and are moved to the next free microsecond if their offset is in use.
  */
 final class OffsetAssignment {
   private final long exportedTo;
@@ -127,9 +127,9 @@ final class OffsetAssignment {
   /**
    * Returns the exported gaps of each slice, indexed by slice. A gap is a range of offsets whose
    * writes, if there were any, have been discarded, for example by a restore from a backup. No
-   * query may resume from an offset in a gap, because a reader with such an offset has seen a write
-   * that no longer exists. If a renamed or added row now has an offset inside a gap, the gap is
-   * split to exclude that offset.
+   * query may resume from an offset in a gap, because a reader with such an offset may have seen a
+   * write that no longer exists. If a renamed or added row now has an offset inside a gap, the gap
+   * is split to exclude that offset.
    */
   List<List<OffsetRange>> gapsBySlice(List<ExportLine.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();

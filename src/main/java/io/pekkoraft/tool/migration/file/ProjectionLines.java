@@ -39,13 +39,13 @@ import java.util.Optional;
 /**
  * Collects the lines of one projection from an export file, and stores the projection in the target
  * (the event store into which the file is imported). This includes its offsets, its records of
- * skipped events (events that it was told to pass without processing them), and the rows of its
- * view (the tables that the projection maintains in the event store).
+ * skipped events (events that it has passed without processing them), and the rows of its view (the
+ * tables that the projection maintains in the event store).
  *
- * <p>If a user has edited any event or durable state in the file, no projection is imported,
- * because a projection would continue from its stored offset and never see the edits before that
- * offset. The rows of the view are therefore buffered on disk until the whole file has been read,
- * and are written after the entities.
+ * <p>If the import detects that a user has edited an event or a durable state anywhere in the file,
+ * no projection is imported, because a projection would continue from its stored offset and never
+ * see the edits before that offset. The rows of the view are therefore buffered on disk until the
+ * whole file has been read, and are written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
@@ -84,10 +84,10 @@ final class ProjectionLines {
    *
    * <p>The event store keeps the latest request to pause or resume, both for the whole projection
    * and for each instance. The later of the two requests applies, which is the one with the higher
-   * {@link Pause#at} (its position in the order of all writes). An export records only whether each
-   * instance is paused as a result, so the instance's request must count as the later one. It
-   * therefore gets the artificial position 2, and {@link #write} gives the projection's request the
-   * position 1.
+   * {@link Pause#at} (its position in the order of all writes). For an instance, an export records
+   * only whether it is paused as a result, so the instance's request must count as the later one.
+   * It therefore gets the artificial position 2, and {@link #write} gives the projection's request
+   * the position 1.
    */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =
@@ -225,10 +225,11 @@ final class ProjectionLines {
   }
 
   /**
-   * Returns the newest release of the application that has run the projection. The application
-   * gives its view a version number, which is stored with each row so that an older release does
-   * not overwrite newer rows. An export does not record a version for each row, so all rows are
-   * imported with the version of the returned release.
+   * Returns the release of the application that the export records as the newest for the view, or
+   * {@code Release.NONE} if it records none. The application gives its view a version number, which
+   * is stored with each row so that an older release does not overwrite newer rows. An export does
+   * not record a version for each row, so all rows are imported with the version of the returned
+   * release.
    */
   private Release release() {
     return line.view()

@@ -65,8 +65,8 @@ public final class ReadablePayload {
 
   /**
    * Returns the payload as JSON on one line, with numbers in full precision. Returns empty if the
-   * payload is not a string, a sequence offset, JSON or CBOR, or if it exceeds the limits on size
-   * and nesting.
+   * payload is not recognized as a string, a sequence offset, JSON or CBOR, or if it cannot be
+   * decoded, for example because of the limits on size and nesting.
    */
   public static Optional<String> of(int serializerId, String manifest, byte[] bytes) {
     if (isText(serializerId, manifest)) {

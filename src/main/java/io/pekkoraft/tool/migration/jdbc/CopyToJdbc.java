@@ -61,8 +61,8 @@ public final class CopyToJdbc {
    *
    * <p>The base is the highest such small offset of any event, durable state or projection.
    * Projections count because the event at a projection's offset may have been deleted. {@link
-   * #translateOffsets} overwrites the offsets of the projections, so a later run could not compute
-   * the same base again.
+   * #translateOffsets} may overwrite the offsets of the projections, so a later run might not
+   * compute the same base again.
    */
   private final ChecksummedFile savedBase;
 
@@ -129,7 +129,8 @@ public final class CopyToJdbc {
    * Copies the rows that are missing from the target, and then compares both sides.
    *
    * @throws IllegalStateException if the source and the target are not equal after the copy, or if
-   *     the source or the offset of a projection has changed in the meantime
+   *     this method detects that the source or the offset of a projection has changed in the
+   *     meantime
    */
   public CopyTotals run() {
     return CopyFailures.explained(

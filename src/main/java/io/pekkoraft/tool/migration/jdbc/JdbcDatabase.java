@@ -95,8 +95,8 @@ public final class JdbcDatabase implements AutoCloseable {
   }
 
   /**
-   * Runs a query like {@link #value}, but at the isolation level {@code READ UNCOMMITTED}. In
-   * MySQL, the result then includes the changes of open transactions.
+   * Runs a query like {@link #value}. In MySQL, the query runs at the isolation level {@code READ
+   * UNCOMMITTED}, so the result includes the changes of open transactions.
    */
   String uncommittedValue(String sql) {
     return withConnection(

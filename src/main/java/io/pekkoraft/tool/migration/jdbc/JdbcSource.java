@@ -204,7 +204,8 @@ public final class JdbcSource implements MigrationSource {
     }
 
     /**
-     * Passes the fingerprints of all persistence ids to the consumer, and returns their sum. A
+     * Passes the fingerprints of all persistence ids to the consumer, and returns their sum. The
+     * consumer may receive the fingerprint of one id in several pieces, which it has to add up. A
      * single query scans all tables, so that they are read at the same instant. The tags are read
      * with a join, which is faster than a lookup for each event.
      */
@@ -347,8 +348,9 @@ public final class JdbcSource implements MigrationSource {
   }
 
   /**
-   * Returns true if the journal table has a unique index on {@code ordering}, as it does in the
-   * plugin's schema. The scan for events with duplicate offsets can then be skipped.
+   * Checks for a unique index on the journal table's column {@code ordering}, like the one in the
+   * plugin's schema. If the result is true, the scan for events with duplicate offsets can be
+   * skipped.
    */
   private boolean isOrderingUnique() {
     var query =

@@ -72,8 +72,8 @@ public final class JdbcStorage {
    *
    * @param names a map from default names in {@link #TABLES} to the names that the application uses
    *     instead, as they are written in SQL
-   * @throws IllegalStateException if the database is unreachable or is not PostgreSQL, or if a
-   *     table does not have the plugin's current schema
+   * @throws IllegalStateException if the database is unreachable or is not PostgreSQL, or if an
+   *     existing table lacks a required column of the plugin's current schema
    */
   public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
     this.database = database;
@@ -140,9 +140,9 @@ public final class JdbcStorage {
   }
 
   /**
-   * Returns the deletion of an id's events as a single row, or an empty list if no events were
-   * deleted. The plugin records a deletion by keeping the last deleted event with its column {@code
-   * deleted} set.
+   * Returns the deletion of an id's events as a single row, or an empty list if no event of the id
+   * is marked as deleted. The plugin records a deletion by keeping the last deleted event with its
+   * column {@code deleted} set.
    */
   private List<SourceRow> deletion(String id) {
     var sql =
@@ -182,8 +182,8 @@ public final class JdbcStorage {
   }
 
   /**
-   * Returns the reasons why {@link #write} would fail for the row, phrased as messages for the
-   * operator. The list is empty if the tables can store the row.
+   * Returns the foreseeable reasons why {@link #write} would fail for the row, phrased as messages
+   * for the operator.
    */
   List<String> refusals(SourceRow row) {
     return insertsOf(row).flatMap(it -> it.table.refusals(it.values).stream()).toList();

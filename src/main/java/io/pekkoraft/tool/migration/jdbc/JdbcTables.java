@@ -22,9 +22,10 @@ import java.util.stream.Stream;
  * JdbcSource} and {@link JdbcRowSource} have in common.
  *
  * <p>An application does not have to use all of the plugin's tables. However, if a renamed table
- * were mistaken for an unused table, its data would be lost silently. If a table is missing or
- * empty, this class therefore looks for other tables with the typical columns. If such a table may
- * hold the data, the source is rejected until the operator says which table the application uses.
+ * were mistaken for an unused table, its data would be lost silently. If a table that the operator
+ * has not specified is missing or empty, this class therefore looks for other tables with the
+ * typical columns. If it finds a table that may hold the data, the source is rejected until the
+ * operator says which table the application uses.
  */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";
@@ -89,8 +90,7 @@ public final class JdbcTables {
    * Locates one of the plugin's tables.
    *
    * @param typicalColumns the columns by which such a table is recognized if it has been renamed
-   * @return the table's name as it is written in SQL, or empty if the application does not use the
-   *     table
+   * @return the table's name as it is written in SQL, or empty if the table is treated as unused
    */
   private Optional<String> find(String defaultName, String... typicalColumns) {
     var name = names.getOrDefault(defaultName, defaultName);
@@ -119,9 +119,9 @@ public final class JdbcTables {
   }
 
   /**
-   * Fails if another table with the typical columns contains rows. This check is made when the
-   * table with the default name is empty, because the plugin's schema script may have left an empty
-   * table next to the table that the application uses.
+   * Fails if it finds another table that has the typical columns and contains rows. This check is
+   * needed because the plugin's schema script may have left an empty table with the default name
+   * next to the table that the application uses.
    */
   private void requireNoRenamedTable(String defaultName, String... typicalColumns) {
     var filled =
@@ -179,10 +179,10 @@ public final class JdbcTables {
   void check(SourceFindings findings) {
     unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
     if (parts.containsKey(Part.EVENTS)) {
-      // Old versions of the plugin kept all deleted events as rows with the column "deleted" set,
-      // and their queries still returned these rows. Newer versions keep only the last such row of
-      // an id, to preserve its sequence number. Therefore report only the ids that have several
-      // such rows.
+      // Old versions of the plugin could keep all deleted events as rows with the column "deleted"
+      // set, and their queries still returned these rows. Newer versions keep only the last such
+      // row of an id, to preserve its sequence number. Therefore report only the ids that have
+      // several such rows.
       var query = "SELECT persistence_id FROM %s WHERE deleted GROUP BY 1 HAVING count(*) > 1";
       database.stream(
           sql(query, parts.get(Part.EVENTS)),
@@ -246,10 +246,10 @@ public final class JdbcTables {
   }
 
   /**
-   * Returns true if an open MySQL transaction has changed the table of the given part. MySQL shows
-   * its locks only to a privileged user. This method therefore computes a row count and a sum that
-   * each write of the plugin changes, once with and once without uncommitted rows, and compares the
-   * results.
+   * Returns true if an open MySQL transaction appears to have changed the table of the given part.
+   * MySQL shows its locks only to a privileged user. This method therefore computes a row count and
+   * a sum that each write of the plugin changes, once with and once without uncommitted rows, and
+   * compares the results.
    */
   private boolean hasUncommittedRows(Part part) {
     var summed =

@@ -24,15 +24,15 @@ import java.util.stream.LongStream;
 record OffsetRenumbering(long base, long[] replaced) {
   /**
    * The exclusive upper limit for offsets that are assumed to come from a database sequence, and
-   * are therefore kept. A sequence does not reach this value in practice. The offsets that the
-   * event store or an import from Cassandra derives from a time are at least this high.
+   * are therefore kept. A sequence does not reach this value in practice. Higher offsets are
+   * derived from a time, either by the event store or by an import from Cassandra.
    */
   private static final long MAX_COUNTED = 1L << 44;
 
   /**
    * Computes the renumbering.
    *
-   * @param stored the offsets of all events and durable states in the event store
+   * @param stored the offsets of the events and durable states in the source of the copy
    * @param held the offsets that projections have stored. Those below {@link #MAX_COUNTED} count
    *     toward {@code base}, because the event at a projection's offset may have been deleted. The
    *     new numbers could otherwise start at or below that offset, and the projection would skip

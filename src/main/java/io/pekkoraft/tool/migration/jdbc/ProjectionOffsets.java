@@ -36,8 +36,9 @@ public record ProjectionOffsets(
   private static final String SEQUENCE = "SEQ";
 
   /**
-   * The stored offset of one projection instance, which is identified by the name and the key of
-   * its {@code ProjectionId}.
+   * One stored offset of a projection. The name and the key are normally those of the {@code
+   * ProjectionId} of a projection instance. If the offset belongs to a partition of an external
+   * source, such as a Kafka topic, the key identifies that partition instead.
    *
    * @param offset the offset to translate. It is empty if the stored offset is not a position in
    *     this journal, or if the projection maintains a view (tables in the event store, which are
@@ -48,8 +49,9 @@ public record ProjectionOffsets(
   /**
    * Returns the positions that are stored in the offset table, and the positions that each {@code
    * RaftProjection} has stored in the event store. An instance of a {@code RaftProjection} is
-   * omitted if other instances have taken over all its slices. If {@code names} is not empty, only
-   * the named projections are included.
+   * omitted if it reads only slice ranges and owns none of their slices, normally because other
+   * instances have taken them over. If {@code names} is not empty, only the named projections are
+   * included.
    */
   List<Position> read(RaftStorage source) {
     var positions = new ArrayList<Position>();

@@ -66,7 +66,7 @@ public interface DowningEnvironment {
 
   /**
    * Returns the number of this node's data directory in the placement table, or empty if the node
-   * has no usable data directory.
+   * has no usable data directory that is listed in the table.
    */
   Optional<Integer> ownDataDir();
 

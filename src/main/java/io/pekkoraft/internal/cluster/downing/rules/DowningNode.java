@@ -86,7 +86,7 @@ public final class DowningNode {
 
   /**
    * Tracks how long this node has considered each eviction necessary. This node proposes an
-   * eviction when that time reaches the node's delay (see {@link #PROPOSER_DELAY}).
+   * eviction only after that time has reached the node's delay (see {@link #PROPOSER_DELAY}).
    */
   private final ConditionDurations<Proposal> proposalAges = new ConditionDurations<>();
 
@@ -97,8 +97,8 @@ public final class DowningNode {
   private final ConditionDurations<Long> stoppedFor = new ConditionDurations<>();
 
   /**
-   * The members that an operator or Pekko has downed, and that have not been evicted yet. They must
-   * still be evicted, so that the event store rejects their requests.
+   * The members that have been downed, for example by an operator or by Pekko, and that have not
+   * been evicted yet. They must still be evicted, so that the event store rejects their requests.
    */
   private final Set<NodeIncarnation> downedWithoutEviction = new TreeSet<>();
 
@@ -183,20 +183,22 @@ public final class DowningNode {
   }
 
   /**
-   * Performs the periodic work of the protocol. The node downs itself if it has been evicted or its
-   * lease has expired. Otherwise it renews its lease, downs members that have stopped, and proposes
+   * Performs the periodic work of the protocol. A node that has joined the cluster downs itself if
+   * it has been evicted or its lease has expired. Otherwise, once it has a placement table, it
+   * renews its lease when a renewal is due, downs members that have stopped, and proposes
    * evictions. Call this method every {@link DowningSettings#TICK_INTERVAL}.
    */
   public void tick() {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // A gap of more than half a lease between two ticks means that this process was paused, for
-    // example by garbage collection. All nodes may have been paused together, so extend this node's
-    // lease to give the node time to renew it. Further pauses do not extend the lease again until a
-    // quorum has renewed it. If the node was evicted during the pause, the event store fences it
-    // (see the class comment). If the node is a voter, also give the other members time to renew
-    // their leases. A shorter pause needs no special handling, because a lease outlasts it.
+    // A gap of more than half a lease between two ticks is taken to mean that this process was
+    // paused, for example by garbage collection. All nodes may have been paused together, so extend
+    // this node's lease to give the node time to renew it. Further pauses do not extend the lease
+    // again until a quorum has renewed it. If the node was evicted during the pause, the event
+    // store fences it (see the class comment). If the node is a voter, also give the other members
+    // time to renew their leases. A shorter pause needs no special handling, because a lease
+    // outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -469,8 +471,8 @@ public final class DowningNode {
 
   /**
    * Returns true if another eviction would make the placement table forget the eviction of a member
-   * that has not been downed yet. The table keeps only the latest evictions, and the voters could
-   * renew the lease of a member whose eviction has been dropped.
+   * that is still in the cluster and is not {@link #removable} yet. The table keeps only the latest
+   * evictions, and the voters could renew the lease of a member whose eviction has been dropped.
    */
   private boolean wouldForgetMember(List<MemberState> members) {
     var evictions = table.orElseThrow().evictions();

@@ -202,10 +202,10 @@ final class LeaseGrantor {
   }
 
   /**
-   * Returns true if the member's process has exited. This method believes the network transport's
-   * report of an exit only if the transport has reported the same process as running before. The
-   * reason is that, just after a node has restarted, the transport may still associate the address
-   * with the previous process, and then reports the new process as ended.
+   * Returns true if the network transport reports that the member's process has exited. This method
+   * believes such a report only if the transport has reported the same process as running before.
+   * The reason is that, just after a node has restarted, the transport may still associate the
+   * address with the previous process, and then reports the new process as ended.
    */
   private boolean hasEnded(Grantee grantee) {
     var state =

@@ -86,9 +86,9 @@ final class MemberLease {
 
   /**
    * True if a voter has reported that this member is evicted, so that the member must down itself.
-   * The flag is also set if more evictions have happened since this member's last grant than the
-   * placement table keeps. An eviction of this member may then have been dropped from the table
-   * already.
+   * The flag is also set if this member has held a lease, and more evictions have happened since
+   * its last grant than the placement table keeps. An eviction of this member may then have been
+   * dropped from the table already.
    */
   private boolean isRefused;
 

@@ -6,8 +6,8 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
  * The state of a member of the Pekko Cluster, as this node sees it. {@link DowningNode} bases its
  * decisions on these states.
  *
- * @param isReachable true if no member has reported this member as unreachable, according to
- *     Pekko's gossip
+ * @param isReachable true unless Pekko Cluster on this node currently lists the member as
+ *     unreachable, based on the gossip between the members
  * @param answers true if this node's own failure detector considers the member available, normally
  *     because the member responds to this node's heartbeats
  */

@@ -13,14 +13,14 @@ import org.apache.pekko.actor.typed.Extension;
  * <ul>
  *   <li>{@link #discovered} holds the nodes that Bootstrap has discovered. The decider writes this
  *       field, and the placement layer reads it to find nodes to contact and to join.
- *   <li>{@link #mayFound} is true if Bootstrap may form a new Pekko Cluster, and false if it may
- *       only join an existing cluster. The placement layer writes this field, as does {@code
- *       RejoinGuard} at startup, and the decider reads it. The value false keeps a restarted node
- *       from forming a second cluster.
+ *   <li>{@link #mayFound} is true if the library allows Bootstrap to form a new Pekko Cluster, and
+ *       false if Bootstrap may only join an existing cluster. The placement layer writes this
+ *       field, as does {@code RejoinGuard} at startup, and the decider reads it. The value false
+ *       keeps a restarted node from forming a second cluster.
  * </ul>
  *
- * <p>The state is an actor system extension, because either Bootstrap or the placement layer may
- * start first. Thread-safe.
+ * The state is an actor system extension, because either Bootstrap or the placement layer may start
+ * first. Thread-safe.
  */
 final class BootstrapState implements Extension {
   static final ExtensionKey<BootstrapState> ID = new ExtensionKey<>(system -> new BootstrapState());

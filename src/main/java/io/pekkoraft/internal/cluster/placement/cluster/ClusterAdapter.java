@@ -20,7 +20,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * extension.
  *
  * @param role the cluster role of the nodes with a data directory (the storage for replicas), or an
- *     empty string if all nodes have a data directory
+ *     empty string to assume that any node may have a data directory
  */
 record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluster {
   private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";

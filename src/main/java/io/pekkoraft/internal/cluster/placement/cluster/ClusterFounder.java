@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * placement group.
  *
  * <p>The placement group uses the library's own transport, so it can elect a leader and commit a
- * table while no Pekko Cluster exists. A cluster is replaced in two steps:
+ * table while no Pekko Cluster exists. A cluster is normally replaced in two steps:
  *
  * <ol>
  *   <li>The node that leads the placement group finds that none of the members recorded in the
@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  *       In that table, the node records itself as the <em>founding member</em>, which is the node
  *       that may form the next cluster. If a new cluster has already been formed, the table records
  *       the members of that cluster instead, and there is no second step.
- *   <li>The founding member waits until the former members' leases have expired, and then forms the
- *       cluster.
+ *   <li>The founding member waits until the former members have restarted or their leases have
+ *       expired, and then forms the cluster.
  * </ol>
  *
  * While the recorded cluster exists, the leader of the placement group uses this class to keep the
@@ -52,8 +52,8 @@ final class ClusterFounder {
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 
   /**
-   * How long the founding member waits if no former member can still hold a lease. This gives a
-   * member that joined too late to be recorded in the table the time to send a report (the
+   * How long the founding member waits if it knows of no node that may still hold a lease. This
+   * gives a member that joined too late to be recorded in the table the time to send a report (the
    * description of itself that each node gossips), which shows that the former cluster still
    * exists.
    */

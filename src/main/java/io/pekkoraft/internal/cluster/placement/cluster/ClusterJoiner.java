@@ -18,12 +18,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes this node join the Pekko Cluster of the other nodes that share its placement table. If no
- * such cluster exists, the {@link ClusterFounder} decides which node forms it. The {@code
+ * such cluster exists, the {@link ClusterFounder} normally decides which node forms it. The {@code
  * PlacementActor}, which runs this node's replicas, calls this class on its ticks. Not thread-safe.
  *
  * <p>Seed nodes alone cannot keep all nodes in one cluster. For example, a restarted first seed
  * node that cannot reach the other seed nodes would form a second cluster, and singletons and
- * shards would then run twice. This class instead finds the existing members from the reports in
+ * shards could then run twice. This class instead finds the existing members from the reports in
  * which the nodes describe themselves to each other, over the library's own transport.
  *
  * <p>The placement table records which nodes hold the replicas of each Raft group, and the
@@ -69,8 +69,9 @@ public final class ClusterJoiner {
    * Joins or forms a cluster, or retries the last attempt, if such a step is due. Call this method
    * several times a second.
    *
-   * @return a warning if this node has not joined a cluster, or if the nodes are in more than one
-   *     cluster
+   * @return a warning if this node has not joined a cluster, or if the nodes that share its
+   *     placement table appear to be in more than one cluster. There is no warning while this node
+   *     is stopping
    */
   public Optional<String> tick(
       NodeDirectory directory, Optional<PlacementTable> table, long nowNanos) {
@@ -103,16 +104,16 @@ public final class ClusterJoiner {
   /**
    * Returns true if the placement table lists this node as a cluster member, or lists the node's
    * data directory (where the node stores its replicas). A directory that the table marks as lost
-   * (given up, normally after a long absence) does not count. While the result is false, this node
+   * (given up, normally after a long absence) does not count. Until the result is true, this node
    * must not use the event store (this library's storage for Pekko Persistence), because an entity
    * could run in two clusters.
    *
    * <p>With the library's downing provider, each member holds a lease that it must renew with the
    * placement group, and stops when that lease expires. If all members become unreachable, the
-   * placement group lets another node, the <em>founder</em>, form a new Pekko Cluster. The founder
-   * first waits for the old leases to expire, but it considers only the nodes and directories that
-   * the table lists. Any other node could keep running unnoticed beside the new cluster (see {@link
-   * FoundingRules#isKnownToFounders}).
+   * placement group may let another node, the <em>founder</em>, form a new Pekko Cluster. The
+   * founder first waits for the old leases to expire, but it considers only the nodes and
+   * directories that the table lists. Any other node could keep running unnoticed beside the new
+   * cluster (see {@link FoundingRules#isKnownToFounders}).
    *
    * <p>The result is always true with the downing provider of another library, because the
    * placement group then does not form clusters.
@@ -153,10 +154,10 @@ public final class ClusterJoiner {
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
     // Forbid Cluster Bootstrap to form a new cluster if a reachable node that shares this node's
-    // placement table has a data directory, because the placement group then decides when a cluster
-    // is formed. If there is no such node, the placement group may no longer exist: its data may be
-    // gone from all disks, while nodes that store no data still hold the table in memory. Bootstrap
-    // must then be able to form a new cluster.
+    // placement table, and is not evicted, has a data directory, because the placement group then
+    // decides when a cluster is formed. If there is no such node, the placement group may no longer
+    // exist: its data may be gone from all disks, while nodes that store no data still hold the
+    // table in memory. Bootstrap must then be able to form a new cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
@@ -229,8 +230,8 @@ public final class ClusterJoiner {
 
   /**
    * Tries to join through known cluster members. Any member can answer a join request, so a changed
-   * member list does not trigger an immediate new attempt as long as it overlaps with the previous
-   * list.
+   * member list does not trigger an immediate new attempt if the last attempt also went to known
+   * members, and the two lists overlap.
    */
   private void joinMembers(List<Address> members, long nowNanos) {
     attempt(members, areTargetsMembers && !Collections.disjoint(members, joinTargets), nowNanos);

@@ -61,8 +61,9 @@ public record DowningSettings(
   /**
    * Returns the duration, in nanoseconds, of the longest member lease that a node requests and a
    * voter of the placement group grants. A node requests more than the configured {@code lease}
-   * while it is starting, and when its recent renewals were slow. The limit of three times {@code
-   * lease} bounds how long the other members must wait for a member that has failed.
+   * while it is starting, and when its recent renewals were slow. The limit is three times {@code
+   * lease}. The longer a lease is, the longer the other members may have to wait for a member that
+   * has failed.
    */
   public long maxLeaseNanos() {
     return 3 * lease.toNanos();
@@ -70,8 +71,8 @@ public record DowningSettings(
 
   /**
    * Returns how many nanoseconds a voter must wait after granting a lease of the given duration
-   * until the lease holder has certainly stopped. The result adds the tick interval and the stop
-   * margin, and assumes that the voter's clock runs fast and the holder's clock runs slow.
+   * until it may assume that the lease holder has stopped. The result adds the tick interval and
+   * the stop margin, and assumes that the voter's clock runs fast and the holder's clock runs slow.
    */
   public long nanosUntilStopped(long leaseNanos) {
     var holderNanos = leaseNanos + TICK_INTERVAL.toNanos() + stopMargin.toNanos();

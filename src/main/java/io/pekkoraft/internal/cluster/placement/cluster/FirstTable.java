@@ -19,8 +19,8 @@ import org.apache.pekko.actor.Address;
  */
 public record FirstTable(NodeDirectory directory, List<ClusterMember> members, int replicas) {
   /**
-   * Returns the data directories that the members with the status Up have reported, starting with
-   * the directory of the oldest member.
+   * Returns the data directories that the reachable members with the status Up have reported,
+   * starting with the directory of the oldest member.
    */
   public List<DataDir> dataDirs() {
     return members.stream()
@@ -42,7 +42,7 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
    * Returns true if this node should create the first table now. There must be at least {@code
    * replicas} {@link #dataDirs}, all with distinct ids, and the first of them must be this node's
    * own directory. In addition, every reachable member that may have a directory must have sent a
-   * report, and no other node with a directory may have a table already.
+   * report, and no other reachable node with a directory may have a table already.
    */
   public boolean isDue() {
     var dataDirs = dataDirs();

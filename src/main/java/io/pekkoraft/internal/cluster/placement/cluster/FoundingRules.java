@@ -36,7 +36,8 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns true if this node is the founding member of the next cluster: the table records this
-   * node as a member, although no reachable node has joined a cluster.
+   * node as a member, although no reachable node has joined a cluster. Evicted nodes and nodes that
+   * do not share this node's table do not count.
    */
   boolean isFounder() {
     return table().members().contains(self().incarnation()) && rules.mainCluster().isEmpty();
@@ -114,9 +115,10 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Returns true if the founding member of a later cluster would count this node among the {@link
-   * #possibleLeaseHolders}, because the table records either this node or its data directory.
+   * #possibleLeaseHolders}, because the table records either this node or its data directory. A
+   * directory that is marked as lost does not count.
    *
-   * <p>While the result is false, this node could keep running unnoticed after its cluster has been
+   * <p>Until the result is true, this node could keep running unnoticed after its cluster has been
    * replaced. It must then not use the event store (this library's storage for Pekko Persistence),
    * because an entity could run in both clusters.
    */
@@ -129,10 +131,10 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Returns a table that evicts the members of the missing cluster and records a replacement. If a
-   * first seed node or Cluster Bootstrap has already formed another cluster, the table records that
-   * cluster. Otherwise it records this node as the founding member, or is returned unchanged if
-   * {@code mayFound} is false.
+   * Returns a table that evicts the members of the missing cluster and records a replacement. If
+   * another cluster is already reachable, for example because a first seed node or Cluster
+   * Bootstrap has formed it, the table records that cluster. Otherwise it records this node as the
+   * founding member, or is returned unchanged if {@code mayFound} is false.
    */
   PlacementTable withNewCluster(boolean mayFound, long timeMillis) {
     var members = incarnations(rules.mainCluster());
@@ -144,8 +146,8 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Returns a table that lists the current members of the recorded cluster, and evicts the members
-   * of any second cluster. The table is returned unchanged if the recorded cluster is not
+   * Returns a table that updates the members of the recorded cluster, and evicts the reachable
+   * members of any second cluster. The table is returned unchanged if the recorded cluster is not
    * reachable.
    */
   PlacementTable withCurrentMembers(long timeMillis) {

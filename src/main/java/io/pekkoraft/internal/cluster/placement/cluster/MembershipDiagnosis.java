@@ -21,9 +21,10 @@ public record MembershipDiagnosis(
   }
 
   /**
-   * Returns the reason why the application cannot serve requests on this node, or empty if it can.
-   * The node must be a member of the main Pekko Cluster (see {@link ClusterRules#mainCluster}) with
-   * the status Up, and must not have been evicted (ordered to leave the cluster).
+   * Returns the reason why this node's membership keeps the application from serving requests, or
+   * empty if there is no such reason. The node must be a member with the status Up, must not be in
+   * a second Pekko Cluster (see {@link ClusterRules#secondCluster}), and must not have been evicted
+   * (ordered to leave the cluster).
    */
   public Optional<String> readinessProblem() {
     var self = directory.self();
@@ -46,8 +47,8 @@ public record MembershipDiagnosis(
   }
 
   /**
-   * Returns a warning if this node has not joined a Pekko Cluster, or if the nodes are in more than
-   * one cluster.
+   * Returns a warning if this node has not joined a Pekko Cluster, or if the nodes appear to be in
+   * more than one cluster.
    */
   Optional<String> warning() {
     if (!directory.self().hasJoined()) {

@@ -47,8 +47,9 @@ public final class NodeRoster {
    */
   public record Entry(Address address, Optional<Long> uid, NodeInfo info) {
     /**
-     * Returns true if the node is down and is not a cluster member. The result is false for a
-     * member that is merely unreachable, because that member may still be running.
+     * Returns true if the node is down, and is either evicted or not known to be a cluster member.
+     * The result is false for a known member that is merely unreachable, because that member may
+     * still be running.
      */
     public boolean hasStopped() {
       return info.downSince().isPresent()
@@ -95,7 +96,7 @@ public final class NodeRoster {
    * Collects the best available information about each node, by node name. The sources are, in
    * order of preference, the node's current report, its previous roster entry, and the placement
    * table. For a member that has no data directory and no current report, the Pekko Cluster
-   * membership is used instead.
+   * membership is normally used instead.
    */
   private Map<String, Sighting> sightings(NodeDirectory directory, PlacementTable table) {
     var nodes = new TreeMap<String, Sighting>();
@@ -182,9 +183,9 @@ public final class NodeRoster {
 
   /**
    * Returns true if the status should show this eviction for the node. When a new Pekko Cluster
-   * replaces the former one, as happens at a restart of all nodes, every former member is evicted
-   * as a precaution. Such an eviction does not indicate a failure, so it is shown only if the
-   * evicted process is still running.
+   * replaces the former one, as happens at a restart of all nodes, the former members that the
+   * placement table records are evicted as a precaution. Such an eviction does not indicate a
+   * failure, so it is shown only if the evicted process is still running.
    */
   private static boolean isShown(Eviction eviction, Sighting node) {
     return !eviction.reason().isReplacement()

@@ -21,7 +21,8 @@ final class EndedMoves {
   private final Map<Move, StepResult> results = new HashMap<>();
 
   /**
-   * The version of the most recent table that this driver has received but did not write itself.
+   * The version of the most recent table that this driver has received but did not write in one of
+   * its own planning rounds.
    */
   private long foreignVersion;
 

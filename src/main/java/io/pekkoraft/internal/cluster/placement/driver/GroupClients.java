@@ -68,9 +68,9 @@ public final class GroupClients {
     var clientSettings = RaftSettings.create(settings.config());
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
-      // The application uses the same name for a Raft group of its own on this node. Return a
-      // client that rejects all requests, so that the library does not mistake that group for the
-      // machine group.
+      // The application uses the same name for a Raft group of its own on this node, or such a
+      // group has left data here. Return a client that rejects all requests, so that the library
+      // does not mistake that group for the machine group.
       return InternalGroups.placed(
           system,
           group,

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * group, which is the Raft group that stores the {@link PlacementTable}. The table records which
  * nodes hold the replicas of each group, and which moves are in progress.
  *
- * <p>On each tick, the driver reads the table and runs a <em>planning round</em>: {@link
+ * <p>On each tick, the driver normally reads the table and runs a <em>planning round</em>: {@link
  * PlacementRules} computes the next table from the reports in which the nodes describe their state,
  * and the driver stores that table. The driver then carries out each move in the table step by step
  * with a {@link ReplicaMove}, and performs the leadership transfers that the {@link LeaderPlanner}
@@ -57,7 +57,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /**
    * How long a data directory (the storage of one node) must have been reachable before the driver
-   * transfers leadership to its replicas. The delay lets the directory's node finish starting.
+   * chooses its replicas as targets of leadership transfers. The delay lets the directory's node
+   * finish starting.
    */
   private static final Duration WARM_UP = Duration.ofSeconds(3);
 
@@ -90,11 +91,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   /** The latest placement table, or empty until it has been read from the placement group. */
   private Optional<PlacementTable> table = Optional.empty();
 
-  /** True while a request to read or store the table is in flight. */
+  /** True while a request to read or store the table for a planning round is in flight. */
   private boolean isAwaitingTable;
 
   /**
-   * The reason why the last attempt to read or store the table failed, or empty if it succeeded.
+   * The reason why the last attempt to read or store the table for a planning round failed, or
+   * empty if it succeeded.
    */
   private Optional<Throwable> tableFailure = Optional.empty();
 
@@ -132,10 +134,11 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    * @param ownTable this node's copy of the placement table. If the placement group has no table
    *     yet, the driver stores this table as version 1
    * @param observation returns the current state of the cluster
-   * @param dataDirsWithVersion returns the numbers of the reachable data directories whose own copy
-   *     of the table has at least the given version
-   * @param onTable is called with each table that the driver has read or stored, so that the table
-   *     can be passed on to all nodes
+   * @param dataDirsWithVersion returns the numbers of the data directories that are reachable and
+   *     open (allowed to run their replicas), and whose own copy of the table has at least the
+   *     given version
+   * @param onTable is called with each table that the driver has read or stored for a planning
+   *     round, so that the table can be passed on to all nodes
    */
   public record Setup(
       PlacementRules rules,
@@ -366,9 +369,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /**
    * Returns true if the move belongs to a machine group (a Raft group that runs a state machine of
-   * the application), and the target node does not currently report the group's state machine as
-   * initialized. For example, the target may have restarted with a release of the application that
-   * does not have that state machine.
+   * the application), and the target node does not currently report both that the group's state
+   * machine is initialized and that its data directory is open (allowed to run its replicas). For
+   * example, the target may have restarted with a release of the application that does not have
+   * that state machine.
    */
   private boolean lacksMachine(Move move) {
     return table.orElseThrow().isMachineGroup(move.group())

@@ -142,9 +142,9 @@ record ReplicaMove(
   }
 
   /**
-   * Returns true if a quorum of the configuration is in the same term as the leader that reported
-   * it. The check is needed because a deposed leader may still respond, with an outdated
-   * configuration in which the move appears to be complete.
+   * Returns true if a quorum of the configuration reports the same term as the leader that reported
+   * the configuration. The check is needed because a deposed leader may still respond, with an
+   * outdated configuration in which the move appears to be complete.
    */
   private static boolean isCurrent(
       VersionedConfiguration committed, Map<PeerId, RaftStatus> statuses) {
@@ -229,8 +229,8 @@ record ReplicaMove(
 
   /**
    * Transfers leadership to the first of the {@link #successors} that is a voter and has caught up.
-   * If there is no such peer, or if that transfer fails, the leader chooses the transfer target
-   * itself.
+   * If there is no such peer, or if that transfer fails and the old peer still leads, the leader
+   * chooses the transfer target itself.
    */
   private CompletionStage<StepResult> transferLeadership(
       RaftAdmin admin, Map<PeerId, RaftStatus> statuses) {

@@ -10,8 +10,8 @@ import org.slf4j.event.Level;
 /**
  * Limits how often the {@code PlacementActor} (which runs this node's replicas) and the {@link
  * PlacementDriver} (which moves replicas between nodes) log recurring messages. Both check their
- * conditions several times a second, and would otherwise flood the log. Time is measured by
- * counting the ticks of the owning actor. Not thread-safe.
+ * conditions frequently, and would otherwise flood the log. Time is measured by counting the ticks
+ * of the owning actor. Not thread-safe.
  */
 public final class ThrottledLog {
   private static final Duration WARNING_DELAY = Duration.ofSeconds(30);
@@ -28,16 +28,19 @@ public final class ThrottledLog {
   public enum Topic {
 
     /**
-     * This node is waiting to use its data directory (where it stores its replicas), cannot write
-     * to the directory, or refuses to create a new cluster because another node has the data of an
-     * existing one.
+     * This node is waiting for a placement table, is waiting to use its data directory (where it
+     * stores its replicas), cannot write to the directory, or refuses to create a new cluster
+     * because another node has the data of an existing one.
      */
     DATA_DIR_STATE,
 
     /** This node has not joined a Pekko Cluster, or the nodes are in more than one cluster. */
     NOT_JOINED,
 
-    /** The data of a replica that was moved away from this node cannot be deleted. */
+    /**
+     * The data of a replica that this node no longer needs, for example because it was moved away,
+     * cannot be deleted.
+     */
     REMOVED_PEERS,
 
     /**

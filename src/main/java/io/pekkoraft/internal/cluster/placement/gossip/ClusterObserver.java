@@ -20,8 +20,8 @@ import org.apache.pekko.actor.Address;
  *
  * <p>In particular, the observer measures how long each data directory (the storage of one node)
  * has been <em>away</em>. A directory is away while no reachable node reports it as open, that is,
- * as allowed to run its replicas. If a directory stays away for too long, the driver declares it
- * <em>lost</em>, and re-creates its replicas elsewhere.
+ * as allowed to run its replicas. If a directory stays away for too long, the driver normally
+ * declares it <em>lost</em>, and re-creates its replicas elsewhere.
  *
  * <p>Every node runs an observer, so that the measurement does not start from zero when the driver
  * moves to another node. Not thread-safe.
@@ -42,8 +42,8 @@ public final class ClusterObserver {
    * The uid of the process that uses each data directory, by directory number. The uid is no longer
    * updated once the directory is drained (all its replicas have been moved away so that it can be
    * removed). A different uid then shows that the directory's node has restarted. Such a restart
-   * puts the directory back into use: it counts as departed, is removed from the table, and is
-   * added again as a new directory that can receive replicas.
+   * puts the directory back into use: it counts as departed, and is normally removed from the table
+   * and added again as a new directory that can receive replicas.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 

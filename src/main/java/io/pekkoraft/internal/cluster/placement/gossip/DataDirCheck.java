@@ -22,7 +22,7 @@ import org.apache.pekko.actor.Address;
  * records for the directory, the node does not look for a copy. A node at a different address first
  * searches for a node that is using the original.
  *
- * <p>The check also rejects a directory that belongs to another cluster, or that an operator has
+ * <p>The check can also reject a directory that belongs to another cluster, or that an operator has
  * permanently given up while recovering groups that had lost their quorum.
  */
 public final class DataDirCheck {
@@ -130,12 +130,13 @@ public final class DataDirCheck {
 
   /**
    * Returns true if the other node has a placement table with a different id and prevails over this
-   * node, so that this node's data directory must be rejected. The other node prevails only if it
-   * can reach a majority of its table's data directories, not counting those marked as lost. This
-   * prevents a single disk from another cluster from stopping a running cluster. The other node's
-   * cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}). If the sizes are equal and
-   * the two nodes have joined the same Pekko Cluster, the table of the member {@code oldest} (see
-   * {@link #decide}) wins. The table id breaks any remaining tie.
+   * node, so that this node's data directory must be rejected. The other node prevails only if the
+   * number of open data directories that it can reach is more than half the number of directories
+   * in its table. Directories that are marked as lost do not count toward the second number. This
+   * condition prevents a single disk from another cluster from stopping a running cluster. The
+   * other node's cluster must also be the larger one (see {@link #BY_CLUSTER_SIZE}). If the sizes
+   * are equal and the two nodes have joined the same Pekko Cluster, the table of the member {@code
+   * oldest} (see {@link #decide}) wins. The table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

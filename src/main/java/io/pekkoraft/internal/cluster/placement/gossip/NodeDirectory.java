@@ -55,11 +55,11 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   }
 
   /**
-   * Returns true if this node's table is a first table that can never be committed. A <em>first
-   * table</em> (version 0) is the table that a node creates for a new cluster, before the placement
-   * group exists. That group bootstraps only when all its founding members, which the table names,
-   * take part. The table is blocked if one of these members has a first table with a greater id
-   * (see {@link NodeReport.TableSummary#outranks}), for two reasons:
+   * Returns true if the reports show that this node's table is a first table that can never be
+   * committed. A <em>first table</em> (version 0) is the table that a node creates for a new
+   * cluster, before the placement group exists. That group bootstraps only when all its founding
+   * members, which the table names, take part. The table is blocked if one of these members has a
+   * first table with a greater id (see {@link NodeReport.TableSummary#outranks}), for two reasons:
    *
    * <ul>
    *   <li>The member will not switch to this node's table, because a node with a data directory

@@ -92,7 +92,8 @@ public final class NodeGossip {
   /**
    * Registers the gossip service with the transport.
    *
-   * @param inbox is called with each incoming request or response, on an arbitrary thread
+   * @param inbox is called with each incoming request or successful response, on an arbitrary
+   *     thread
    */
   public NodeGossip(ActorSystem<?> system, Consumer<Received> inbox) {
     this.node = RaftNode.get(system);

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * Computes the addresses to which a node sends its gossip, in order to find the other nodes and
+ * Computes addresses to which a node sends its gossip, in order to find the other nodes and
  * exchange a {@link NodeReport} with each of them.
  */
 final class ContactPoints {
@@ -25,11 +25,11 @@ final class ContactPoints {
    *
    * <ul>
    *   <li>the addresses that the placement table (the replicated list of the data directories and
-   *       their replicas) records for unreachable data directories, and for this node's own
-   *       directory,
+   *       their replicas) records for data directories that are unreachable or not open (not
+   *       allowed to run their replicas), and for this node's own directory,
    *   <li>the addresses of the members of the Pekko Cluster that have the role {@code
    *       pekko-raft.placement.role}, or of all members if no such role is configured,
-   *   <li>the addresses of the nodes that have sent a report, and
+   *   <li>the addresses of the nodes whose reports are in {@code known}, and
    *   <li>the addresses of the data directories that are listed as reachable in the report of this
    *       node, or of a reachable node that has any version of the same placement table.
    * </ul>

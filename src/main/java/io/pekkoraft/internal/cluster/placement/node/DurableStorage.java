@@ -74,9 +74,9 @@ public final class DurableStorage {
    *
    * @param host the host of this node's address. By default, ephemeral storage is allowed if this
    *     is a loopback address
-   * @throws IllegalArgumentException if a directory is on ephemeral storage although that is not
-   *     allowed, or if the data directory is not temporary and {@code pekko-raft.data-dir} still
-   *     has its default value
+   * @throws IllegalArgumentException if the check finds a directory on ephemeral storage although
+   *     that is not allowed, or if the data directory is not temporary and {@code
+   *     pekko-raft.data-dir} still has its default value
    */
   public static void require(Config config, String host) {
     require(config, host, mountInfo());

@@ -92,12 +92,12 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns the address of the other node that the report {@code node} describes. If the other node
-   * has the same placement table as this node, the result also has the addresses of the nodes whose
-   * data directories the other node can reach.
+   * has any version of this node's placement table, the result also has the addresses of the nodes
+   * whose data directories the other node can reach.
    *
-   * <p>The transport pings all these addresses, even those that this node cannot reach directly.
-   * The transport can relay messages through a third node, and uses the pings to find a suitable
-   * relay.
+   * <p>The transport pings these addresses (except this node's own address), even those that this
+   * node cannot reach directly. The transport can relay messages through a third node, and uses the
+   * pings to find a suitable relay.
    */
   private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
     var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
@@ -174,7 +174,8 @@ public final class KnownPlacement implements PeerLocator {
    * <ul>
    *   <li>If this node has started with a saved placement table, it has confirmed that its Pekko
    *       Cluster uses the same table.
-   *   <li>The table records this node or its data directory.
+   *   <li>The table records this node, or lists its data directory without marking it as lost (no
+   *       longer expected to return).
    * </ul>
    *
    * The second condition prevents an entity from running in two Pekko Clusters. The Raft group that
@@ -227,7 +228,8 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns the names of the groups for which the placement table assigns a replica to this node's
-   * data directory.
+   * data directory. The result is empty until this node has opened that directory (see {@link
+   * #opened}).
    */
   public SortedSet<String> ownGroups() {
     return ownDataDir
@@ -236,8 +238,9 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the last report of the process that runs the given peer, or empty while this node
-   * accepts no process as the user of the peer's data directory (see {@link #update}).
+   * Returns the last report of the process that runs the given peer. The result can be empty, for
+   * example while this node accepts no process as the user of the peer's data directory (see {@link
+   * #update}).
    */
   public Optional<NodeReport> ownerOf(PeerId peer) {
     return Optional.ofNullable(state.owners().get(peer));
@@ -282,10 +285,10 @@ public final class KnownPlacement implements PeerLocator {
 
   /**
    * Returns true for a machine group (a group that runs a state machine of the application) that is
-   * still being bootstrapped, or whose state machine the application has registered on too few
-   * nodes for a quorum. Such a group must not keep this node from being ready. Otherwise a rolling
-   * update that adds or removes the state machine would never finish, because it updates the next
-   * node only when this node is ready.
+   * still being bootstrapped, or that lacks a quorum because too few of its replicas are on
+   * reachable nodes where the application has registered the state machine. Such a group must not
+   * keep this node from being ready. Otherwise a rolling update that adds or removes the state
+   * machine could get stuck, because it updates the next node only when this node is ready.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

@@ -103,12 +103,12 @@ public final class OwnDataDir {
 
   /**
    * Returns true if the directory was still waiting for its replicas when the node started, for
-   * example because the disk is new. That is the case if the saved table is missing or shows no
+   * example because the disk is new. That is the case if the saved table was missing or showed no
    * voting peer in this directory.
    *
-   * <p>It is also the case while this directory takes over from an earlier directory of the same
-   * node, for example after a disk replacement. The table then marks the earlier directory as lost,
-   * and still shows voting peers in it, which have yet to be re-created.
+   * <p>It is also the case if this directory was taking over from an earlier directory of the same
+   * node, for example after a disk replacement. In that case, the saved table listed the earlier
+   * directory as lost, but still showed voting peers in it, which had yet to be re-created.
    *
    * <p>This method may be called on any thread.
    */
@@ -160,11 +160,11 @@ public final class OwnDataDir {
   }
 
   /**
-   * Returns true if the peer of the given group may start now. While the table has version 0, only
-   * the placement group (the Raft group that replicates the table) starts, because that table is
-   * uncommitted and may still be replaced. The peer of a machine group (a group that runs a state
-   * machine of the application) starts only after the application has initialized the group's state
-   * machine on this node.
+   * Returns true if the table and the initialized state machines allow the peer of the given group
+   * to start. While the table has version 0, only the placement group (the Raft group that
+   * replicates the table) starts, because that table is uncommitted and may still be replaced. The
+   * peer of a machine group (a group that runs a state machine of the application) starts only
+   * after the application has initialized the group's state machine on this node.
    */
   private boolean mayStart(String group) {
     var table = knownPlacement.table().orElseThrow();
@@ -268,8 +268,8 @@ public final class OwnDataDir {
   }
 
   /**
-   * Returns a warning about one of the peers whose last deletion attempt failed, or empty if there
-   * is no such peer.
+   * Returns a warning about a peer that still has to be deleted and whose last deletion attempt
+   * failed, or empty if there is no such peer.
    */
   Optional<String> deletionWarning() {
     deletionFailures.keySet().retainAll(saved.removedPeers());
@@ -314,10 +314,10 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes a peer whose machine group is no longer in the table, without asking the
-   * group for confirmation. The peer's data is no longer needed, because the table drops a group
-   * and its replicas in only three cases. The group was deliberately deleted, or it has never
-   * served requests, or an operator's loss-of-quorum recovery has found no surviving replica. In
-   * the last case, an empty group with the same name is bootstrapped afterward.
+   * group for confirmation. The peer's data is no longer needed, because the table normally drops a
+   * group and its replicas for one of three reasons. The group was deliberately deleted, or it has
+   * never served requests, or an operator's loss-of-quorum recovery has found no surviving replica.
+   * In the last case, an empty group with the same name is normally bootstrapped afterward.
    */
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas

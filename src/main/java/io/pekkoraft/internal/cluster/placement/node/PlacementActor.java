@@ -227,8 +227,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /**
    * Passes a table that the placement group has stored, or that a loss-of-quorum recovery has
    * created, to the actor. The actor replies when it has handled the table. By then, {@link
-   * KnownPlacement} contains the table, unless this node already has a table that takes precedence,
-   * cannot save the table, or has been rejected.
+   * KnownPlacement} normally contains the table, unless this node already has a table that takes
+   * precedence, cannot save the table, or has been rejected.
    */
   public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
 
@@ -332,7 +332,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (!isRefused()) {
       log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(nodes, table, nanoTime()));
     } else if (nodes.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
-      // Shut the rejected node down, because as a cluster member it would be assigned shards whose
+      // Shut the rejected node down, because as a cluster member it could be assigned shards whose
       // entities cannot recover here.
       setup.cluster().shutDown();
     }
@@ -361,9 +361,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * Returns true if no tick may be skipped. That is the case if this node is still starting, has
-   * been rejected, is timing a condition for a warning in the {@link ThrottledLog}, has not joined
-   * the Pekko Cluster, or cannot reach a data directory that the table does not mark as lost (no
-   * longer expected to return).
+   * been rejected, is timing a condition for a warning in the {@link ThrottledLog}, or has not
+   * joined the Pekko Cluster. It is also the case if a data directory is unreachable or not open,
+   * unless the table marks it as lost (no longer expected to return).
    */
   private boolean isWaiting() {
     return known.problem().isPresent()
@@ -765,8 +765,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    *   <li>Two nodes of a new cluster may each have created a first table, with different ids. The
    *       placement group bootstraps only if all its initial peers use the same table. If they
    *       disagree, the table with the greater id wins.
-   *   <li>A node without a data directory replaces a table that no storing node has any more (see
-   *       {@link #isTableAbandoned}).
+   *   <li>A node without a data directory replaces a table that no reachable storing node has any
+   *       more (see {@link #isTableAbandoned}).
    * </ul>
    */
   private boolean shouldAdopt(TableSummary next) {
@@ -776,10 +776,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Returns true if this node has no data directory, and no reachable storing node has this node's
-   * table in the same or a newer version, although the table arrived more than {@link
-   * #CONFIRMATION_TIME} ago. This happens when the data directories have been emptied or restored
-   * from a backup, and this node must then adopt the storing nodes' table.
+   * Returns true if this node has no data directory, and no reachable node with an open data
+   * directory has this node's table in the same or a newer version, although the table arrived more
+   * than {@link #CONFIRMATION_TIME} ago. This happens, for example, when the data directories have
+   * been emptied or restored from a backup, in which case this node must adopt the storing nodes'
+   * table.
    */
   private boolean isTableAbandoned() {
     return setup.ownDataDir().isEmpty()
@@ -790,13 +791,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * Starts the replicas that the table assigns to this node, and completes the futures in {@link
-   * KnownPlacement} on which the rest of the node waits during its start.
+   * KnownPlacement} on which the rest of the node waits during its start. Steps that are not
+   * possible yet are left to a later call.
    */
   private void applyTable(PlacementTable current) {
     current
         .machines()
         .keySet()
-        // Creating a group's client also tells the transport how to locate the group's peers.
+        // Creating a group's client normally also tells the transport how to locate the group's
+        // peers.
         .forEach(setup.groups()::of);
     var isStored = current.version() > 0;
     if (isStored) {

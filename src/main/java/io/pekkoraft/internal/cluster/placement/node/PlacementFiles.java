@@ -78,7 +78,7 @@ public final class PlacementFiles implements PlacementStorage {
 
   /**
    * Sets the id of this data directory. A restore from a backup uses this method to give each new
-   * directory the id under which the placement table lists it.
+   * directory the id by which the other nodes know it.
    */
   public void assignId(String id) {
     writeAtomically(directory.resolve(DATA_DIR_ID_FILE), id);

@@ -5,7 +5,7 @@ package io.pekkoraft.internal.cluster.placement.node;
  * node. To reconcile is to compare the replicas that this node should run with its actual state,
  * and to correct any difference. In a healthy cluster, each tick would compute the same results
  * from the same inputs, four times a second. Once the inputs have not changed for 40 ticks, the
- * actor therefore reconciles only on every fourth tick, until the inputs change again. Not
+ * actor therefore normally reconciles only on every fourth tick, until the inputs change again. Not
  * thread-safe.
  *
  * @param <I> the type of the inputs, which are compared with {@code equals}

@@ -147,8 +147,8 @@ final class RecoveredGroupCheck {
    * the recovery.
    *
    * <p>Waiting for a leader could take forever. If the new group has lost its quorum too, the next
-   * recovery needs the Raft status of this peer, and the peer reports its status only while it
-   * runs.
+   * recovery needs the Raft status of this peer, and the peer normally reports its status only
+   * while it runs.
    *
    * <p>Erasing is safe in two cases. First, a peer that has never joined a group has no data, even
    * if an earlier start has stored its {@link PeerIdentity}. Second, an outdated replica is no

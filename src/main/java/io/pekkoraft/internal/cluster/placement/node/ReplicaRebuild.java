@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Converts a stopped replica into the only voter of a new Raft group. {@link RecoveredGroupCheck}
  * uses this record after a loss-of-quorum recovery, for the surviving replica from which the group
- * continues.
+ * continues, unless the group runs a state machine of the application.
  *
  * <p>The new group starts from a snapshot and with an empty log, so replicas that are added later
  * cannot catch up from the log alone. The rebuild takes effect with a single write to the replica's

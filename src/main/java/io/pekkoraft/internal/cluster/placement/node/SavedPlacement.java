@@ -85,9 +85,9 @@ final class SavedPlacement {
   }
 
   /**
-   * Saves a table, and adds the peers that it no longer assigns to this data directory to the
-   * removed peers. A peer that the table adds to this directory may start only after the table has
-   * been saved.
+   * Saves a table. The peers that the table no longer assigns to this data directory are normally
+   * added to the list of removed peers. A peer that the table adds to this directory may start only
+   * after the table has been saved.
    *
    * @throws java.io.UncheckedIOException if the table cannot be written
    */

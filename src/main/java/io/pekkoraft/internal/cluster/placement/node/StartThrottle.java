@@ -32,8 +32,8 @@ final class StartThrottle {
   /**
    * Creates a throttle that has not started any peers yet.
    *
-   * @param maxWithoutLeader the maximum number of started peers that may be waiting for a leader.
-   *     No further peers start while this limit is reached
+   * @param maxWithoutLeader the maximum number of recently started peers that may be waiting for a
+   *     leader. No further peers start while this limit is reached
    * @param timeoutNanos how long after its start a peer without a leader counts toward {@code
    *     maxWithoutLeader}
    */

@@ -12,7 +12,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  *     information for operators
  * @param replacements how many of the evictions so far, including this eviction, were only
  *     precautions because a new Pekko Cluster replaced the former one (see {@link
- *     Reason#isReplacement}). The other evictions are signs of a failure
+ *     Reason#isReplacement}). The other evictions count as signs of a failure
  */
 public record Eviction(
     long number,

@@ -49,7 +49,7 @@ public final class LeaderPlanner {
   /**
    * The groups for which no leadership transfer is planned. These are the groups with a replica
    * move in progress. Before {@link #next} balances the machine groups, it also adds the groups
-   * that are not machine groups.
+   * that have a known leader and are not machine groups.
    */
   private final Set<String> excludedGroups;
 
@@ -64,8 +64,8 @@ public final class LeaderPlanner {
   /**
    * Creates a planner for the current distribution of leaders.
    *
-   * @param readyDataDirs the numbers of the data directories whose nodes have been reachable for
-   *     long enough to lead groups
+   * @param readyDataDirs the numbers of the data directories that are considered ready to lead
+   *     groups, normally because their nodes have been reachable for long enough
    * @param leaders the number of the directory that leads each group. Groups without a known leader
    *     are omitted
    */
@@ -88,10 +88,10 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Returns the numbers of the data directories to which leadership can be transferred if the
+   * Returns the numbers of the data directories to which leadership should be transferred if the
    * replica that {@code move} takes away is the leader of its group. The directory that leads the
    * fewest groups relative to its capacity comes first, because a transfer to a more loaded
-   * directory would soon need another transfer to restore the balance.
+   * directory could soon need another transfer to restore the balance.
    */
   public List<Integer> successorsFor(Move move) {
     return table.groups().get(move.group()).stream()
@@ -120,8 +120,8 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Returns the transfers to make next, or an empty list if no transfer would improve the
-   * distribution.
+   * Returns the transfers to make next, or an empty list if the planner finds no transfer that
+   * would improve the distribution.
    *
    * @param max the maximum number of transfers. The first chain of transfers is returned in full
    *     even if it is longer
@@ -160,11 +160,11 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Returns a chain of transfers that improves the balance, or an empty list if there is no such
-   * chain. The most loaded data directories are tried first as the start of the chain. After the
-   * transfers, the directory at the start leads one group fewer, and the directory at the end leads
-   * one group more. The list is in reverse order, beginning with the transfer to the directory at
-   * the end.
+   * Returns a chain of transfers that improves the balance, or an empty list if the planner finds
+   * no such chain. The most loaded data directories are tried first as the start of the chain.
+   * After the transfers, the directory at the start leads one group fewer, and the directory at the
+   * end leads one group more. The list is in reverse order, beginning with the transfer to the
+   * directory at the end.
    */
   private List<Transfer> nextChain(Set<Transfer> refused) {
     return dataDirsByLoadDescending()
@@ -186,7 +186,7 @@ public final class LeaderPlanner {
   /**
    * Searches breadth-first for the shortest chain of transfers from {@code from} to a data
    * directory whose load, with one more leader, would still be below the current load of {@code
-   * from}. Returns empty if there is no such chain.
+   * from}. Returns empty if the search finds no such chain.
    */
   private Optional<List<Transfer>> chainFrom(int from, Set<Transfer> refused) {
     var reachedBy = new HashMap<Integer, Transfer>();

@@ -28,7 +28,8 @@ public record MachineHosts(Map<Integer, Report> byDataDir) {
   public record Report(long tableVersion, Set<String> machines) {}
 
   /**
-   * Returns the numbers of the data directories on whose nodes the given machine is initialized.
+   * Returns the numbers of the data directories whose reports list the given machine as
+   * initialized.
    */
   public Set<Integer> of(String machine) {
     return byDataDir.keySet().stream()
@@ -36,7 +37,10 @@ public record MachineHosts(Map<Integer, Report> byDataDir) {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Returns the names of the machines that are initialized on at least one node. */
+  /**
+   * Returns the names of the machines that at least one report in {@link #byDataDir} lists as
+   * initialized.
+   */
   SortedSet<String> machines() {
     var all = new TreeSet<String>();
     byDataDir.values().forEach(report -> all.addAll(report.machines()));

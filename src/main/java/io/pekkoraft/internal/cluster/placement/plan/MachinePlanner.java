@@ -19,12 +19,13 @@ import java.util.TreeSet;
  * groups are planned separately from the moves of the event store's groups, so that neither kind of
  * move waits for the other.
  *
- * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
- * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the
- * same way as a group that was recovered after a loss of quorum (see {@link QuorumRecovery}). A
- * single founding member starts under a new group id from the placement table (the record of where
- * each group has its replicas), and ordinary moves then add the other replicas. A leftover replica
- * of an earlier group with the same name can be recognized by its different group id.
+ * <p>A machine group is normally bootstrapped as soon as the application has initialized the
+ * machine on as many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group
+ * starts in the same way as a group that was recovered after a loss of quorum (see {@link
+ * QuorumRecovery}). A single founding member starts under a new group id from the placement table
+ * (the record of where each group has its replicas), and ordinary moves then add the other
+ * replicas. A leftover replica of an earlier group with the same name can be recognized by its
+ * different group id.
  *
  * <p>The founding member starts at a high log index and term, which {@code NewStart} chooses.
  * Applications use indexes and terms as fencing tokens, so these values must be higher than those
@@ -66,7 +67,7 @@ public record MachinePlanner(
 
   /**
    * Returns true if no machine group is still forming and no further move of a machine group's
-   * replica can be planned.
+   * replica can be planned. The check assumes a limit of one concurrent move per node.
    */
   public boolean isBalanced() {
     return !table.machines().containsValue(MachineState.FORMING) && moves(1).isEmpty();
@@ -100,8 +101,8 @@ public record MachinePlanner(
    * returns the table unchanged.
    *
    * <p>Nodes with an older version of the table are not counted. After a group has been deleted, a
-   * node keeps reporting the machine as initialized until it receives the table without that group.
-   * Counting such a node could re-create the deleted group.
+   * node may keep reporting the machine as initialized until it receives the table without that
+   * group. Counting such a node could re-create the deleted group.
    */
   private PlacementTable foundIfPossible(String name) {
     var informed = hosts.knowing(table);
@@ -121,7 +122,8 @@ public record MachinePlanner(
 
   /**
    * Returns a problem that describes what a machine group is waiting for. Returns empty if the
-   * group is serving and its machine is initialized on all the reachable nodes that need it.
+   * group is serving and its machine is initialized on all the nodes that need it. Only nodes with
+   * a {@link #present} data directory are considered.
    *
    * @param name the name of a machine group that is in the placement table, or that a node has
    *     initialized
@@ -138,8 +140,9 @@ public record MachinePlanner(
   }
 
   /**
-   * Returns the names of the reachable nodes that have not initialized the machine, although they
-   * have a replica of its group or are needed to reach the required number of replicas.
+   * Returns the names of the nodes with a {@link #present} data directory that have not initialized
+   * the machine, although they have a replica of its group or are needed to reach the required
+   * number of replicas.
    */
   private List<String> nodesLacking(String name) {
     var needed = new TreeSet<>(table.groups().getOrDefault(name, Collections.emptySortedSet()));

@@ -97,8 +97,8 @@ final class MovePlanner {
   private final Set<Move> removals = new HashSet<>();
 
   /**
-   * The groups that have no leader. A replica of such a group may be moved only if its data
-   * directory is lost.
+   * The groups, other than the placement group, that have no known leader. A replica of such a
+   * group may be moved only if its data directory is lost.
    */
   private final Set<String> leaderless = new HashSet<>();
 
@@ -325,9 +325,9 @@ final class MovePlanner {
   }
 
   /**
-   * If the group has too many replicas, plans the removal of the replica that the group needs
-   * least. A replica on a data directory that is lost or not present is always chosen before a
-   * replica on a present directory.
+   * If the group has too many replicas and a removal can start now, plans the removal of the
+   * replica that the group needs least. A replica on a data directory that is lost or not present
+   * is always chosen before a replica on any other directory.
    */
   private Optional<Move> shrink(String group) {
     if (surplus(group) <= 0) {
@@ -351,8 +351,8 @@ final class MovePlanner {
   }
 
   /**
-   * Returns true if the moves from or to a data directory, in progress or planned, have reached the
-   * limit {@code movesPerNode}.
+   * Returns true if the number of moves from or to a data directory, as counted in {@link
+   * DataDirLoad#moves}, has reached the limit {@code movesPerNode}.
    */
   private boolean isBusy(DataDirLoad dataDir) {
     return dataDir.moves >= movesPerNode;
@@ -365,7 +365,8 @@ final class MovePlanner {
   }
 
   /**
-   * Returns true if a group has a leader and has no move in progress or planned.
+   * Returns true if a group is not marked as {@link #leaderless} and has no move in progress or
+   * planned.
    *
    * <p>If the placement group follows a single event group (see the class comment), the placement
    * group is also not idle while that event group has a move. Copying the event group's data takes
@@ -401,9 +402,9 @@ final class MovePlanner {
 
   /**
    * Plans the next move of a replica off the given data directory, or returns empty if no replica
-   * can move now. Replicas that do not lead their groups are moved first. When several directories
-   * are draining, a leader then rarely has to transfer its leadership to a replica that must also
-   * move.
+   * can move now. Replicas that do not lead their groups are normally moved first. When several
+   * directories are draining, a leader then rarely has to transfer its leadership to a replica that
+   * must also move.
    */
   private Optional<Move> firstMoveAway(DataDirLoad from) {
     return from.groups.stream()
@@ -480,9 +481,9 @@ final class MovePlanner {
   }
 
   /**
-   * Chooses a group whose replica can move from {@code from} to {@code to}, or returns empty if
-   * there is no such group. Groups that {@code from} does not lead are preferred, because their
-   * moves need no leadership transfer.
+   * Chooses a group whose replica can move from {@code from} to {@code to} to balance the load, or
+   * returns empty if no group is suitable. Groups that {@code from} does not lead are preferred,
+   * because their moves need no leadership transfer.
    */
   private Optional<String> groupToMove(DataDirLoad from, DataDirLoad to) {
     return from.groups.stream()

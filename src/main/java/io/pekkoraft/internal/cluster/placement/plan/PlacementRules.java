@@ -24,10 +24,10 @@ import java.util.stream.Stream;
  * <p>A data directory is <em>present</em> while its node is reachable, has opened the directory and
  * has reported recently. Otherwise the directory is <em>away</em>. For example, when a node
  * crashes, its directory is away, but its replicas stay assigned to it, because the node may just
- * be restarting. After {@code lostAfter}, the directory is marked as <em>lost</em>, and moves are
- * planned that re-create its replicas on other nodes. A directory is <em>draining</em> while its
- * replicas are being moved away so that its node can be removed. A draining or lost directory is
- * <em>drained</em> once it has no replicas left.
+ * be restarting. After {@code lostAfter}, the directory is normally marked as <em>lost</em>, and
+ * moves are planned that re-create its replicas on other nodes. A directory is <em>draining</em>
+ * while its replicas are being moved away so that its node can be removed. A draining or lost
+ * directory is <em>drained</em> once it has no replicas left.
  *
  * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
@@ -43,15 +43,15 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * The state of the cluster, as the placement driver observes it.
    *
    * @param dataDirs the data directories that are present, which means that their nodes are
-   *     reachable and reporting
+   *     reachable, have opened them and are reporting
    * @param away how long each directory that is not present has been away, by directory number. The
    *     time stays at zero while another node can reach the directory, or while no {@linkplain
    *     PlacementRules#isMajorityPresent majority is present}
    * @param departed the numbers of the directories that can be removed from the table once they are
-   *     drained. A directory is listed if it is away and lost, if it has been away for a few
-   *     seconds and its node has left the cluster, or if its node has restarted since the directory
-   *     was drained. In the last case, the restart puts the directory back into use: it is removed,
-   *     and then added again as a new directory that can receive replicas
+   *     drained. A directory is normally listed if it is away and lost, if it has been away for a
+   *     few seconds and its node has left the cluster, or if its node has restarted since the
+   *     directory was drained. In the last case, the restart puts the directory back into use: it
+   *     is removed, and then added again as a new directory that can receive replicas
    * @param leaders the number of the directory that leads each group. Groups without a known leader
    *     and the group that stores the table are omitted
    * @param machines the state machines that the application has initialized on the nodes of the
@@ -64,10 +64,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Map<String, Integer> leaders,
       MachineHosts machines) {
 
-    /**
-     * Creates an observation of a cluster in which the application has not initialized any state
-     * machines.
-     */
+    /** Creates an observation that lists no initialized state machines of the application. */
     public Observation(
         Collection<DataDir> dataDirs,
         Map<Integer, Duration> away,
@@ -107,9 +104,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * Returns a table with a new value for the number of replicas that each group should have. The
    * replicas are added or removed later, by moves.
    *
-   * @param present the numbers of the data directories whose nodes are reachable and reporting
-   * @throws IllegalArgumentException if the number is out of range, if too few data directories are
-   *     available for that many replicas, or if a group has no reachable quorum
+   * @param present the numbers of the data directories that are present (see the class comment)
+   * @throws IllegalArgumentException if the number is out of range. If the number differs from the
+   *     current one, the exception is also thrown if too few data directories are available for
+   *     that many replicas, or if a group has no reachable quorum
    */
   public static PlacementTable withReplicas(
       PlacementTable table, int replicas, Set<Integer> present) {
@@ -159,7 +157,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   public PlacementTable next(PlacementTable table, Observation observation) {
     // Ignore the data directories that an operator has permanently given up in a loss-of-quorum
-    // recovery (see QuorumRecovery). If the node of such a directory returns, it reports the
+    // recovery (see QuorumRecovery). If the node of such a directory returns, it may report the
     // directory as present until it learns of the recovery.
     var usable =
         observation.dataDirs().stream()
@@ -219,8 +217,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
 
   /**
    * Returns an explanation for operators, in full sentences, of why a data directory has no
-   * replica. Returns empty if the directory is draining or lost, is not present, or has a replica
-   * of any group other than the placement group.
+   * replica. Returns empty if the directory is draining, lost or not present. The result is also
+   * empty if the directory has, or is receiving, a replica of any group other than the placement
+   * group.
    */
   public static Optional<String> whyNoReplica(
       PlacementTable table, int dataDir, Set<Integer> present) {
@@ -257,10 +256,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /**
    * Returns true if the placement of replicas has settled: no move is in progress, the table lists
    * all present data directories, all groups have the required number of replicas on directories
-   * that are present and neither draining nor lost, and no replica of an event group or of the
-   * placement group has to move.
+   * that are present and neither draining nor lost, and no move can be planned for an event group
+   * or for the placement group.
    *
-   * @param presentIds the ids of the data directories whose nodes are reachable and reporting,
+   * @param presentIds the ids of the data directories that are present (see the class comment),
    *     including directories that are not in the table yet
    * @param leaders the number of the directory that leads each group. Groups without a leader are
    *     omitted
@@ -284,8 +283,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if no leadership transfer would spread the leaders more evenly over the data
-   * directories. The leader of the placement group is ignored.
+   * Returns true if the {@link LeaderPlanner} finds no leadership transfer that would spread the
+   * leaders more evenly over the data directories. The leader of the placement group is ignored.
    *
    * @param leaders the number of the data directory that leads each group. Groups without a leader
    *     are omitted
@@ -369,8 +368,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
     // Require an away time above zero. ClusterObserver keeps that time at zero while some other
-    // node can still reach the directory. The directory then only looks away, because the driver's
-    // connection to it has failed, and it has not been replaced.
+    // node can still reach the directory. The directory may then still be in use and only appear to
+    // be away, for example because the driver's connection to it has failed. It therefore does not
+    // count as replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)
@@ -413,8 +413,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * <p>Counting only the directories that have replicas covers nodes that joined briefly, such as
    * batch jobs, and left a directory without replicas in the table. Otherwise, three such
    * directories next to three running nodes would look like a permanent outage. No failed node
-   * would then ever be replaced, because directories are marked as lost only while a majority is
-   * present.
+   * would then ever be replaced automatically, because these rules mark directories as lost only
+   * while a majority is present.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

@@ -63,7 +63,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  *     evicted. Members are recorded only if the library's downing provider is used
  * @param replacedMembers the members of the previous Pekko Cluster. The node in {@code members}
  *     waits for their member leases (their time-limited rights to stay in that cluster) to expire
- *     before it bootstraps a new cluster. The list is empty once the new cluster exists
+ *     before it bootstraps a new cluster. It does not wait for a member that is known to have
+ *     restarted. The list is empty once the new cluster exists
  * @param machines the lifecycle state of each machine group, by name. In a cluster, a machine group
  *     is also listed in {@code groups} once the directory for its first replica has been chosen
  */
@@ -111,8 +112,8 @@ public record PlacementTable(
    */
   public enum MachineState {
     /**
-     * The group is being bootstrapped and has not yet reached its full number of replicas. It
-     * receives no requests, so it has no data.
+     * The group is being bootstrapped, which lasts until it has a leader and its full number of
+     * replicas. It receives no requests, so it has no data.
      */
     FORMING,
     SERVING
@@ -129,9 +130,9 @@ public record PlacementTable(
     DRAINING,
     /**
      * The data directory is considered lost, so its replicas are re-created on other directories.
-     * This happens when the directory has been unreachable for the time in the {@code lost-after}
-     * setting, when its node has returned with an empty directory, or when an operator declares it
-     * lost, for example in a loss-of-quorum recovery.
+     * This normally happens when the directory has been unreachable for the time in the {@code
+     * lost-after} setting, when its node has returned with an empty directory, or when an operator
+     * declares it lost, for example in a loss-of-quorum recovery.
      */
     LOST,
     /** The data directory was lost while it was draining. If it returns, it continues to drain. */
@@ -141,7 +142,10 @@ public record PlacementTable(
       return this == LOST || this == LOST_WHILE_DRAINING;
     }
 
-    /** Returns the state that a data directory in this state enters when it is declared lost. */
+    /**
+     * Returns the state that a data directory in this state normally enters when it is declared
+     * lost.
+     */
     public DataDirState whenLost() {
       return switch (this) {
         case UP, LOST -> LOST;
@@ -151,8 +155,8 @@ public record PlacementTable(
 
     /**
      * Returns the state that a data directory in this state has once its node is reachable, has
-     * opened the directory and has recently reported its status. A lost directory returns to the
-     * state that it had before it was lost.
+     * opened the directory and has recently reported its status. A lost directory normally returns
+     * to the state that it had before it was lost.
      */
     DataDirState whenPresent() {
       return switch (this) {
@@ -368,11 +372,12 @@ public record PlacementTable(
   }
 
   /**
-   * Returns true if a data directory is only a placeholder in the given group. A group that was
-   * recovered after a loss of quorum starts with a single real replica. So that the group keeps its
-   * size in {@code groups}, the table lists {@linkplain #isAbandoned abandoned} directories in
-   * place of the missing replicas. Moves then replace these placeholders with real replicas, as
-   * they replace any lost directory. A placeholder is not a voter.
+   * Returns true if a data directory counts as a placeholder in the given group: the directory is
+   * abandoned, and the group has an entry in {@code recoveries}. A group that was recovered after a
+   * loss of quorum starts with a single real replica. So that the group keeps its size in {@code
+   * groups}, the table lists {@linkplain #isAbandoned abandoned} directories in place of the
+   * missing replicas. Moves then replace these placeholders with real replicas, as they replace any
+   * lost directory. A placeholder that a recovery has put into the group is not a voter.
    */
   public boolean isPlaceholder(String group, int dataDir) {
     return recoveries.generations().containsKey(group) && isAbandoned(dataDirs.get(dataDir).id());
@@ -402,9 +407,9 @@ public record PlacementTable(
    * least five data directories that are up.
    *
    * <p>In such a cluster, some of the event groups may still have a quorum after two nodes fail.
-   * The placement group must then keep its quorum too. The nodes need that quorum to renew their
-   * member leases (their time-limited rights to stay in the Pekko Cluster), and a node whose lease
-   * expires shuts down.
+   * The placement group must then keep its quorum too. With the library's downing provider, the
+   * nodes need that quorum to renew their member leases (their time-limited rights to stay in the
+   * Pekko Cluster).
    */
   public int replicasOf(String group) {
     var needsMore =
@@ -625,8 +630,9 @@ public record PlacementTable(
   }
 
   /**
-   * Returns a table in which a move has completed: the move is removed, and its target replaces its
-   * source among the group's replicas. Returns this table if the move is not in progress.
+   * Returns a table in which a move has completed: the move is removed, and the group's replicas
+   * include its target (if any) and no longer include its source (if any). Returns this table if
+   * the move is not in progress.
    */
   public PlacementTable withCompleted(Move move) {
     if (!moves.contains(move)) {
@@ -665,9 +671,9 @@ public record PlacementTable(
 
   /**
    * Returns a table with the proposed eviction added, but only if the proposal has the next
-   * sequence number. Any other number means that the proposer did not know of the latest eviction,
-   * so the proposal is ignored. This prevents two nodes that cannot reach each other from evicting
-   * each other.
+   * sequence number. Any other number normally means that the proposer did not know of the latest
+   * eviction, so the proposal is ignored. This prevents two nodes that cannot reach each other from
+   * evicting each other.
    */
   public PlacementTable withEvictionIfNext(Eviction eviction) {
     return eviction.number() == evictionCount() + 1
@@ -707,7 +713,7 @@ public record PlacementTable(
 
   /**
    * Returns a table that records {@code founder} as the node that may bootstrap the next Pekko
-   * Cluster. The current members move to {@code replacedMembers}, so that the founder waits for
+   * Cluster. The current members move to {@code replacedMembers}, so that the founder can wait for
    * their member leases to expire.
    *
    * <p>The table may already record an earlier founder that never formed its cluster. The new

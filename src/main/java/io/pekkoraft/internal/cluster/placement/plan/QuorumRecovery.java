@@ -69,8 +69,8 @@ public record QuorumRecovery(
    * Returns a decision for each group that can no longer elect a leader, with two exceptions for
    * machine groups (groups that run a state machine of the application). A machine group that is
    * still {@linkplain PlacementTable#isForming forming} (being bootstrapped) has no data, and is
-   * always left out. A machine group with an unresponsive replica is left out if other groups can
-   * be recovered first. The operator must then run another recovery for that group.
+   * always left out. A machine group with an unresponsive replica is normally left out if other
+   * groups can be recovered first. The operator must then run another recovery for that group.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
    *     respond, or if no data directory is left
@@ -86,9 +86,9 @@ public record QuorumRecovery(
 
   /**
    * Returns true if the group's recovery may be postponed to a later recovery, because it is a
-   * machine group with an unresponsive replica. A replica of a machine group runs only while the
-   * application has initialized the group's state machine on that node, so its silence must not
-   * block the recovery of the other groups.
+   * machine group with a {@linkplain #isSilent silent} replica. A replica of a machine group runs
+   * only while the application has initialized the group's state machine on that node, so its
+   * silence must not block the recovery of the other groups.
    */
   private boolean mayWait(String group) {
     return table.isMachineGroup(group)

@@ -11,12 +11,12 @@ import java.util.TreeSet;
  * The part of the {@link PlacementTable} that records the results of loss-of-quorum recoveries.
  * Such a recovery (see {@link QuorumRecovery}) continues a Raft group from one surviving replica
  * under a new group id. Nodes use this record to recognize the replicas with an earlier group id
- * and the lost data directories. A data directory holds the data of one node, and identifies that
- * data even if the node's address changes.
+ * and the data directories that a recovery has given up. A data directory holds the data of one
+ * node, and identifies that data even if the node's address changes.
  *
  * @param generations the latest {@link RecoveryGeneration} of each group that has been recovered,
  *     by group name. In a cluster, machine groups, which run the application's own state machines,
- *     are bootstrapped by the same mechanism, so a new machine group also has an entry
+ *     are normally bootstrapped by the same mechanism, and then also have an entry
  * @param abandoned the ids of the data directories that a recovery has declared permanently lost,
  *     and that must not be used again
  */

@@ -37,8 +37,9 @@ import java.util.OptionalLong;
  * process exits. Instead, the nodes exchange their {@link State}, so a restarted node adopts the
  * baseline of the other nodes.
  *
- * <p>All times are in microseconds, and a parameter named {@code now} is always a reading of the
- * monotonic clock. Not thread-safe.
+ * <p>Times are in microseconds, except for the bounds of a range of revoked readings, which are in
+ * milliseconds. A parameter named {@code now} is always a reading of the monotonic clock. Not
+ * thread-safe.
  */
 public final class ClockBaseline {
   private static final long SETTLING_MICROS = ClusterClock.SETTLING_TIME.toNanos() / 1000;
@@ -51,7 +52,7 @@ public final class ClockBaseline {
 
   /**
    * The baseline that was used before the last accepted jump. It is kept because the clocks may
-   * still return to it. A baseline whose readings were revoked is not kept.
+   * still return to it. A baseline whose readings were revoked is normally not kept.
    */
   private Optional<Baseline> previous = Optional.empty();
 
@@ -281,8 +282,8 @@ public final class ClockBaseline {
     current = Optional.of(next);
     previous = Optional.empty();
     if (next.observedSince() == old.observedSince()) {
-      // The baseline is the same, and only its origin differs, for example because this node's
-      // machine was suspended.
+      // This is the same baseline with a different origin, for example because this node's machine
+      // was suspended.
       return;
     }
     if (next.age(now) <= old.age(now)) {
@@ -297,8 +298,8 @@ public final class ClockBaseline {
   }
 
   /**
-   * Records that the readings that were trusted under the baseline {@code old} were wrong. If
-   * another node has already revoked the same baseline, the two ranges are merged.
+   * Records that the readings that were trusted under the baseline {@code old} were wrong. If this
+   * node knows that another node has already revoked the same baseline, the two ranges are merged.
    */
   private void revoke(Baseline old) {
     var skew = ClusterClock.MAX_SKEW.toMillis();

@@ -76,10 +76,11 @@ public final class ClusterClock implements Extension {
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
   /**
-   * How long the cluster time must run without a further jump before a jump is <em>accepted</em>,
-   * which means that the baseline time follows the jump and the time is trusted again. A jump is
-   * accepted immediately if the clocks return to the previous baseline time, or if they match a
-   * baseline time that other nodes have long used (see {@link ClockBaseline}).
+   * How long the cluster time must normally run without a further jump before a jump is
+   * <em>accepted</em>, which means that the baseline time follows the jump and the time is trusted
+   * again. A jump can be accepted immediately if the clocks return to a previous baseline time that
+   * the node still remembers, or if they match a baseline time that other nodes have long used (see
+   * {@link ClockBaseline}).
    */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
@@ -136,7 +137,7 @@ public final class ClusterClock implements Extension {
   private final ClockBaseline baseline = new ClockBaseline();
 
   /**
-   * One recent measurement of each time source's clock, by source name, as chosen by {@link
+   * At most one recent measurement of each time source's clock, by source name, as chosen by {@link
    * #moreUseful}. All keys are in {@link #otherSources}.
    */
   private final Map<String, Sample> samples = new HashMap<>();
@@ -178,10 +179,10 @@ public final class ClusterClock implements Extension {
    * The response of a time source to another node's request for its clock.
    *
    * @param baselines the sender's baselines. A baseline is an origin from which the baseline time
-   *     is computed. The sender reports its current baseline, the baseline that it used before the
-   *     last accepted jump, and the origin after a jump that it has not accepted yet (see {@link
-   *     ClockBaseline}). These origins are relative to the origin of the sender's wall clock,
-   *     because the sender's monotonic clock is meaningless to the receiver
+   *     is computed. The sender reports up to three baselines: its current baseline, the baseline
+   *     from before the last accepted jump, and the origin after a jump that it has not accepted
+   *     yet (see {@link ClockBaseline}). These origins are relative to the origin of the sender's
+   *     wall clock, because the sender's monotonic clock is meaningless to the receiver
    */
   public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
 
@@ -382,8 +383,9 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Returns true if the node has a baseline, or has received responses from a majority of the time
-   * sources. Until then, {@link #baselineMicros} may be just the node's own unchecked wall clock.
+   * Returns true if the node has a baseline, or has recent measurements of the clocks of a majority
+   * of the time sources. Until then, {@link #baselineMicros} may be just the node's own unchecked
+   * wall clock.
    */
   public boolean isInitialized() {
     return decision.isInitialized();
@@ -424,7 +426,7 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Records a report that has just arrived from a time source. The round-trip time is measured up
+   * Processes a report that has just arrived from a time source. The round-trip time is measured up
    * to this call.
    *
    * @param sentNanos the value of {@link #nanoTime} just before the report was requested

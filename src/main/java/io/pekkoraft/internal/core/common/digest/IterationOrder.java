@@ -56,7 +56,8 @@ final class IterationOrder {
   private IterationOrder() {}
 
   /**
-   * Returns true if the application may rely on the iteration order of the container.
+   * Returns true if the container is treated as ordered, which means that the application is
+   * assumed to rely on its iteration order.
    *
    * @param container a Java or Scala collection or map
    */
@@ -73,11 +74,12 @@ final class IterationOrder {
   }
 
   /**
-   * Returns true if the container is a linked or sorted set or map. Version 0.3.0 of this library
-   * did not check the order of other sets and maps. {@link ReadBackComparison#differenceOfState}
-   * keeps that behavior if the application has configured a Jackson serializer for its state
-   * instead of this library's CBOR serializer. A stricter check could break a working application
-   * when it upgrades the library.
+   * Returns true if the container is a sorted set or map, or one of the linked sets and maps that
+   * version 0.3.0 of this library recognized. That version checked the order of these sets and
+   * maps, but not of any others. {@link ReadBackComparison#differenceOfState} keeps that behavior
+   * if the application has configured a Jackson serializer for its state instead of this library's
+   * CBOR serializer. A stricter check could break a working application when it upgrades the
+   * library.
    */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)

@@ -62,8 +62,8 @@ public final class ReadBackComparison {
 
   /**
    * Determines whether a class is a singleton, whose instances an application compares by identity.
-   * This applies to Scala and Kotlin objects, to Java singletons with an {@code INSTANCE} field,
-   * and to the simple cases of a Scala 3 enum, which share one class.
+   * This applies to Scala and Kotlin objects, to the usual form of a Java singleton with an {@code
+   * INSTANCE} field, and to the simple cases of a Scala 3 enum, which share one class.
    */
   private static final ClassValue<Boolean> IS_SINGLETON =
       new ClassValue<>() {
@@ -146,12 +146,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. Dates and times
-   * are compared only by their class, because {@code @JsonFormat} can make the serializer round
-   * them or convert them to another time zone. An {@code EnumSet} or {@code EnumMap} may be read
-   * back as an ordinary collection. If the row uses the application's own binding to a Jackson
-   * serializer instead of {@code CborSerializable}, sets and maps are compared only by their
-   * elements, and not by their order.
+   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. A {@link Date}
+   * or a {@code java.time} value may be read back as another value of the same class, because
+   * {@code @JsonFormat} can make the serializer round it or convert it to another time zone. An
+   * {@code EnumSet} or {@code EnumMap} may be read back as an ordinary collection. If the row uses
+   * the application's own binding to a Jackson serializer instead of {@code CborSerializable}, sets
+   * and maps are compared only by their elements, and not by their order.
    */
   public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -245,7 +245,7 @@ public final class ReadBackComparison {
    * Reports an {@code EnumSet} or {@code EnumMap} that is read back as an ordinary collection,
    * because a command handler can observe that change. For example, {@code EnumSet.copyOf} accepts
    * an empty {@code EnumSet} but throws for any other empty set, so the handler would fail only on
-   * a peer that has restarted from a snapshot.
+   * a peer that has loaded its state from a snapshot.
    *
    * <p>The check applies only to values that use the serializer for {@code CborSerializable}. It
    * does not apply to a row of a view, because all readers of a row see the same stored copy.
@@ -280,7 +280,7 @@ public final class ReadBackComparison {
 
   /**
    * Reports a collection whose copy has lost its comparator or its default value. Such a difference
-   * is not visible in the current elements, but changes the results of later commands.
+   * is not visible in the current elements, but can change the results of later commands.
    */
   private static Optional<String> lostBehavior(Object written, Object read) {
     if (ValueShape.hasComparator(written) && !ValueShape.hasComparator(read)) {

@@ -43,8 +43,8 @@ public final class RoundTrip {
   private static final int MAX_CAUSE_LENGTH = 600;
 
   /**
-   * The maximum number of steps of a property path in an error message. For a cyclic value, Jackson
-   * reports a path with as many steps as fit on the stack.
+   * The maximum number of steps that an error message quotes from the property path in Jackson's
+   * exception. For a cyclic value, Jackson reports a path with as many steps as fit on the stack.
    */
   private static final int MAX_PATH_STEPS = 12;
 
@@ -146,9 +146,9 @@ public final class RoundTrip {
   }
 
   /**
-   * Returns advice for a value of a generic application class, or an empty string for any other
-   * value. Pekko stores only the class of a value and not its type arguments, so Jackson reads each
-   * type parameter as {@code Object}.
+   * Returns advice if the class of {@code value} appears to be a generic application class, and
+   * otherwise an empty string. Pekko stores only the class of a value and not its type arguments,
+   * so Jackson reads each type parameter as {@code Object}.
    */
   private static String adviceForTypeParameters(Object value) {
     var name = value.getClass().getSimpleName();
@@ -224,8 +224,8 @@ public final class RoundTrip {
   }
 
   /**
-   * Returns the path of the property at which Jackson failed, such as {@code .jobs[].phase}. The
-   * keys of maps are omitted, because they are user data.
+   * Returns the path of the property at which Jackson failed, such as {@code .jobs[].phase}. A long
+   * path may be cut off. The keys of maps are omitted, because they are user data.
    */
   private static String pathOf(Object value, JsonMappingException failure) {
     var path = new StringBuilder();
@@ -248,8 +248,7 @@ public final class RoundTrip {
 
   /**
    * Searches the fields that {@code from} declares, recursively, and returns the path to the first
-   * field whose declared type is {@code wanted} or has it as a type argument. Returns empty if the
-   * search finds no such field.
+   * field whose declared type is {@code wanted} or has it as a type argument.
    */
   private static Optional<String> pathToType(Type from, Class<?> wanted, Set<Type> visited) {
     if (from == wanted) {

@@ -183,7 +183,7 @@ sealed interface ValueShape {
 
   /**
    * Returns true if the container is a sorted collection or a {@code java.util.PriorityQueue} that
-   * uses a custom comparator instead of the natural order of its elements.
+   * appears to use a custom comparator instead of the natural order of its elements.
    */
   static boolean hasComparator(Object container) {
     Object comparator = null;
@@ -202,8 +202,8 @@ sealed interface ValueShape {
   }
 
   /**
-   * Returns true if the container is a Scala map that was given a default value for missing keys
-   * with {@code withDefault} or {@code withDefaultValue}.
+   * Returns true if the container is the wrapper that a Scala map returns from {@code withDefault}
+   * or {@code withDefaultValue}, which supplies a default value for missing keys.
    */
   static boolean hasDefault(Object container) {
     return container instanceof scala.collection.immutable.Map.WithDefault

@@ -17,9 +17,9 @@ import java.util.zip.CRC32C;
 
 /**
  * A small text file that is replaced atomically and protected by a checksum, for metadata such as
- * the {@link FormatMarker}. A write creates a temporary file and then renames it, so a crash never
- * leaves a partial text. The last line of the file is the CRC32C checksum of the text, so a read
- * detects corruption.
+ * the {@link FormatMarker}. A write creates a temporary file and then renames it, so a crash does
+ * not leave a partial text under the file's real name. The last line of the file is the CRC32C
+ * checksum of the text, so a read detects corruption.
  */
 public record ChecksummedFile(Path path) {
   public static final String UNFINISHED_SUFFIX = ".new";

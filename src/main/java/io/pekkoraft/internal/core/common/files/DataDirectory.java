@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class also checks for the markers that an unfinished restore from a backup, or an
  * unfinished migration from another journal, leaves in a data directory. The checks prevent a node
- * from starting on incomplete data.
+ * of the application from starting on such incomplete data.
  */
 public final class DataDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
@@ -43,7 +43,7 @@ public final class DataDirectory {
   public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
 
   /**
-   * The subdirectory in which a migration keeps its working files. They contain persistence ids
+   * The subdirectory in which a migration keeps its working files. They can contain persistence ids
    * and, while the migration is running, payloads.
    */
   public static final String MIGRATION_PROGRESS = "migration-progress";
@@ -129,8 +129,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Checks that no restore from a backup is writing to the directory or was interrupted there.
-   * Otherwise throws the exception that {@code error} creates from the error message.
+   * Checks that the directory does not contain {@link #UNFINISHED_RESTORE}, which shows that a
+   * restore from a backup is running or was interrupted. If the check fails, this method throws the
+   * exception that {@code error} creates from the error message.
    */
   public static void requireNoRestore(String directory, Function<String, RuntimeException> error) {
     if (Files.exists(Path.of(directory, UNFINISHED_RESTORE))) {
@@ -162,10 +163,10 @@ public final class DataDirectory {
   }
 
   /**
-   * Checks that the directory does not contain an incomplete copy of another journal.
+   * Checks that the directory is not marked as containing an incomplete copy of another journal.
    *
-   * @throws IllegalStateException if a migration into the directory has not finished copying its
-   *     data
+   * @throws IllegalStateException if the directory has the marker of a migration that has not
+   *     finished copying its data
    */
   public static void requireNoMigration(String directory) {
     if (Files.exists(Path.of(directory, UNFINISHED_MIGRATION))) {
@@ -181,8 +182,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes the working files of a finished migration. They contain persistence ids, which may be
-   * personal data. The node's regular removal of deleted data from its files (erasure) does not
+   * Deletes the working files of a finished migration. They can contain persistence ids, which may
+   * be personal data. The node's regular removal of deleted data from its files (erasure) does not
    * cover these files.
    */
   public static void deleteMigrationProgress(String directory) {

@@ -23,8 +23,8 @@ public final class DirectorySize {
 
   /**
    * Returns the total size in bytes of the files under a directory. A file with several hard links,
-   * such as a database file that is also part of a RocksDB checkpoint, is counted once. This method
-   * blocks.
+   * such as a database file that is also part of a RocksDB checkpoint, is normally counted once.
+   * This method blocks.
    */
   public static long of(File directory) {
     return sizeOf(directory, 0, new HashSet<>());

@@ -7,15 +7,15 @@ import java.util.Optional;
  * An incremental scan that reads a set of files to detect corruption. The scrub, a background job
  * that verifies stored data, uses it for files such as write-ahead log segments and snapshots.
  *
- * <p>Each call of {@link #readNext} reads only one chunk, so that the scrub can pause between
- * calls. A scan keeps no file open between calls, so it may be abandoned at any point. Not
+ * <p>Each call of {@link #readNext} advances the scan by one chunk, so that the scrub can pause
+ * between calls. A scan keeps no file open between calls, so it may be abandoned at any point. Not
  * thread-safe.
  */
 public interface FileScan {
   /** Returns true if all files have been read. */
   boolean hasEnded();
 
-  /** Reads and verifies the next chunk, and returns its size in bytes. This method blocks. */
+  /** Reads the next chunk, and returns its size in bytes. This method blocks. */
   int readNext() throws IOException;
 
   /**

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
  * configuration files, so that the node fails at startup with a clear message instead of running
  * with the wrong settings.
  *
- * <p>An include without {@code classpath(...)}, such as {@code include "pekko-raft"}, can be
- * ignored in two cases. The first is a configuration file that was specified without a directory,
- * as in {@code -Dconfig.file=app.conf}. The second is a classpath resource in a subdirectory, for
- * which Typesafe Config searches only that subdirectory.
+ * <p>This class looks for two cases in which an include without {@code classpath(...)}, such as
+ * {@code include "pekko-raft"}, can be ignored. The first is a configuration file that was
+ * specified without a directory, as in {@code -Dconfig.file=app.conf}. The second is a classpath
+ * resource in a subdirectory, for which Typesafe Config searches only that subdirectory.
  */
 public final class IgnoredIncludes {
   private static final String INCLUDE = "(?m)^[^#/\\n]*\\binclude\\s+";
@@ -41,10 +41,11 @@ public final class IgnoredIncludes {
   }
 
   /**
-   * Checks the files and resources from which {@code config} was loaded for ignored includes.
+   * Looks for ignored includes in the files and resources from which {@code config} is known to
+   * have been loaded.
    *
-   * @throws IllegalArgumentException if one of the library's configuration files was not loaded
-   *     because an include was ignored
+   * @throws IllegalArgumentException if the check finds that one of the library's configuration
+   *     files was not loaded because an include was ignored
    */
   public static void refuse(Config config, ClassLoader loader) {
     var resources = sources(config, ConfigOrigin::resource, "config.resource");
@@ -54,9 +55,9 @@ public final class IgnoredIncludes {
   }
 
   /**
-   * Returns the names of the files or resources from which the configuration was loaded. The value
-   * of the system property {@code property} is added, because a source that contains only includes
-   * is not the origin of any value and would otherwise be missed.
+   * Returns the names of the files or resources from which the values of the configuration come.
+   * The value of the system property {@code property} is added, because a source that contains only
+   * includes is not the origin of any value and would otherwise be missed.
    */
   private static Set<String> sources(
       Config config, Function<ConfigOrigin, String> nameOf, String property) {

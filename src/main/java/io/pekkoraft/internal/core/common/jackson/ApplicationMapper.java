@@ -20,7 +20,7 @@ import java.util.Set;
  */
 final class ApplicationMapper {
   /**
-   * The deserializers that Jackson uses by default for an abstract type, a collection or a map that
+   * The deserializers that Jackson normally uses for an abstract type, a collection or a map that
    * has no custom configuration.
    */
   private static final Set<Class<?>> DEFAULT_DESERIALIZERS =
@@ -37,9 +37,9 @@ final class ApplicationMapper {
   }
 
   /**
-   * Returns true if the application has configured how to read the type, with a custom deserializer
-   * or polymorphic type information. For an abstract type that is not a collection or a map, a
-   * creator also counts.
+   * Returns true if the application appears to have configured how to read the type, for example
+   * with a custom deserializer or polymorphic type information. For an abstract type that is not a
+   * collection or a map, a creator also counts.
    *
    * @param type a sealed type or a collection type of PCollections. For a type such as {@code
    *     String}, Jackson's built-in deserializer would count as a custom one

@@ -15,10 +15,11 @@ import java.util.Optional;
 /**
  * Reads and writes values with Jackson, using the type that a class declares as the type argument
  * of a generic supertype. For example, if a command class implements {@code Command<List<Phase>>},
- * its result is serialized as a {@code List<Phase>}.
+ * its result is normally serialized as a {@code List<Phase>}.
  *
- * <p>The class of such a value (here a JDK list) cannot implement a marker interface such as {@code
- * CborSerializable}, and does not reveal the type of its elements at runtime.
+ * <p>The declared type is needed for values like that list. The class of a JDK list cannot
+ * implement a marker interface such as {@code CborSerializable}, and does not reveal the type of
+ * its elements at runtime.
  *
  * <p>The value is stored as the only element of an array, because Jackson loses the type arguments
  * of a polymorphic value at the root of a document. Thread-safe.
@@ -64,7 +65,8 @@ public final class DeclaredType {
 
   /**
    * Unwraps any number of nested {@code Optional}s and Scala {@code Some}s, and returns the
-   * innermost value. Returns {@code value} itself if it is not such a wrapper or is empty.
+   * innermost value. Returns {@code value} itself if it is not such a wrapper, or if it is a
+   * wrapper that is empty or holds null.
    */
   public static Object contentOf(Object value) {
     if (value instanceof Optional<?> optional && optional.isPresent()) {

@@ -61,14 +61,14 @@ import org.pcollections.TreePVector;
  * <p>A persistent collection must be read back as the same implementation, because the result of
  * the next {@code plus} depends on the implementation: a {@code TreePMap} inserts the new key in
  * sorted order, and an {@code OrderedPMap} appends it. FasterXML's module for PCollections reads
- * every {@code PMap} as a {@code HashPMap}, so a Raft peer that has restarted from a snapshot would
+ * every {@code PMap} as a {@code HashPMap}, so a Raft peer that has restarted from a snapshot could
  * iterate in a different order than the other peers.
  *
- * <p>Each declared type has a default implementation, called the <em>usual</em> implementation,
- * such as {@code HashPMap} for {@code PMap}. The usual implementation is written like any other map
- * or collection, so stored data stays readable when a field changes from {@code Map} to {@code
- * PMap}. Any other implementation is wrapped with its name: a map as {@code ["TreePMap", {...}]},
- * and a collection as {@code {"TreePSet": [...]}}.
+ * <p>Each declared PCollections type has a default implementation, called the <em>usual</em>
+ * implementation, such as {@code HashPMap} for {@code PMap}. The usual implementation is written
+ * like any other map or collection, so stored data stays readable when a field changes from {@code
+ * Map} to {@code PMap}. The other supported implementations are wrapped with their name: a map as
+ * {@code ["TreePMap", {...}]}, and a collection as {@code {"TreePSet": [...]}}.
  */
 final class PersistentCollections {
   /**

@@ -112,9 +112,9 @@ public final class PlainValuesModule extends SimpleModule {
   }
 
   /**
-   * Makes Jackson treat a sealed type as if it had the annotations for polymorphic types, so that
-   * each value is written with the name of its subtype. The name is omitted for a property that
-   * specifies its own serializer, deserializer or converter.
+   * Makes Jackson treat a sealed type as if it had the annotations for polymorphic types, so that a
+   * value is normally written with the name of its subtype. The name is omitted for a property that
+   * specifies its own serializer, deserializer or converter (see {@link #hasOwnFormat}).
    */
   private final class SealedTypes extends NopAnnotationIntrospector {
     @Override
@@ -142,8 +142,8 @@ public final class PlainValuesModule extends SimpleModule {
      * deserializer, serializer or converter (see {@link #hasOwnFormat}), so that Jackson does not
      * expect a subtype name in the data. {@link #findPropertyTypeResolver} already disables subtype
      * names for such a property, but that has no effect on a constructor parameter. A sealed
-     * element type is replaced likewise if the property has its own deserializer or converter for
-     * the elements.
+     * element type is normally replaced likewise if the property has its own deserializer or
+     * converter for the elements.
      */
     @Override
     public JavaType refineDeserializationType(
@@ -169,9 +169,10 @@ public final class PlainValuesModule extends SimpleModule {
 
     /**
      * Replaces a sealed element type with {@code Object} where a property has its own serializer,
-     * deserializer or converter for its elements, so that Jackson does not write subtype names.
-     * {@link #findPropertyContentTypeResolver} already disables these names, but that has no effect
-     * on the serializer of a collection.
+     * deserializer or converter for its elements, so that Jackson does not write subtype names. The
+     * exceptions, such as arrays, are described at {@link #hasSealedContent}. {@link
+     * #findPropertyContentTypeResolver} already disables subtype names, but that has no effect on
+     * the serializer of a collection.
      */
     @Override
     public JavaType refineSerializationType(
@@ -200,9 +201,9 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * Returns true if the property is a container whose elements have a sealed type that needs
-     * subtype names. Arrays are excluded, because the class of an array depends on its element
-     * type, which therefore cannot be replaced with {@code Object}.
+     * Returns true if the property has no {@code @JsonTypeInfo} and is a container whose elements
+     * have a sealed type that needs subtype names. Arrays are excluded, because the class of an
+     * array depends on its element type, which therefore cannot be replaced with {@code Object}.
      */
     private boolean hasSealedContent(Annotated property, JavaType type) {
       return property instanceof AnnotatedMember
@@ -259,9 +260,10 @@ public final class PlainValuesModule extends SimpleModule {
   }
 
   /**
-   * Prevents the helper methods of a record from being serialized. By default, Jackson treats every
-   * method that is named like a getter as a property. Such a method may throw an exception, and if
-   * it returns a collection, Jackson tries to fill that collection during deserialization.
+   * Prevents the helper methods of a record from being serialized, unless an annotation includes
+   * them. By default, Jackson treats a public method that is named like a getter as a property.
+   * Such a method may throw an exception, and if it returns a collection, Jackson tries to fill
+   * that collection during deserialization.
    */
   private static final class RecordComponentsOnly extends BeanSerializerModifier {
     @Override

@@ -59,9 +59,9 @@ public final class SealedTypeNames extends TypeIdResolverBase {
   }
 
   /**
-   * Returns true if a type is a sealed type of the application. Enums and JDK classes are excluded,
-   * although the JVM reports some of them as sealed: enums whose constants have bodies, and classes
-   * such as {@code ZoneId} in newer versions of Java.
+   * Returns true if a type is a sealed type of the application. Enums and the JDK's {@code java.*}
+   * classes are excluded, although the JVM reports some of them as sealed: enums whose constants
+   * have bodies, and classes such as {@code ZoneId} in newer versions of Java.
    */
   public static boolean isSealed(Class<?> type) {
     return type.isSealed() && !type.isEnum() && !type.getName().startsWith("java.");

@@ -37,8 +37,8 @@ import scala.util.Try;
  *
  * <p>Version 0.3.0 of this library bound {@code CborSerializable} directly to {@code jackson-cbor},
  * and data from that version is still read by {@code jackson-cbor}. For security, {@code
- * jackson-cbor} deserializes only the classes that are explicitly allowed or are bound to a {@code
- * JacksonSerializer}. This serializer extends {@code JacksonSerializer}, so the {@code
+ * jackson-cbor} checks that the class of a stored value is explicitly allowed or is bound to a
+ * {@code JacksonSerializer}. This serializer extends {@code JacksonSerializer}, so the {@code
  * CborSerializable} classes still pass that check.
  */
 public final class CborValueSerializer extends JacksonSerializer {
@@ -157,14 +157,14 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   /**
    * Deserializes a value like {@code Serialization.deserialize}, with a fallback for data that
-   * version 0.3.0 of this library wrote with {@code jackson-cbor}. That serializer cannot read the
-   * data if the application has since changed a field to a PCollections type, so a failed read is
-   * retried with support for PCollections.
+   * version 0.3.0 of this library wrote with {@code jackson-cbor}. That serializer normally cannot
+   * read the data if the application has since changed a field to a PCollections type, so a failed
+   * read is retried with support for PCollections.
    *
    * <p>The fallback must not change how the application's other classes are read. The result of the
    * retry is therefore used only if its class is bound to this serializer, as {@code
-   * CborSerializable} classes are. The binding can be checked only after the data has been read,
-   * because a Jackson migration may rename the class.
+   * CborSerializable} classes are by default. The binding can be checked only after the data has
+   * been read, because a Jackson migration may rename the class.
    */
   public Try<Object> deserialize(byte[] bytes, int serializerId, String manifest) {
     var result = extension().deserialize(bytes, serializerId, manifest);
@@ -185,9 +185,9 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   /**
    * Returns the serializer with which to read further data that has the same serializer id and
-   * class as {@code value}. The value must be a result of {@link #deserialize}. For a {@code
-   * CborSerializable} value that {@code jackson-cbor} wrote, the result is the variant of {@code
-   * jackson-cbor} that can also read PCollections.
+   * class as {@code value}. The value must be a result of {@link #deserialize}. For a value that
+   * {@code jackson-cbor} wrote but whose class is now bound to this serializer, the result is the
+   * variant of {@code jackson-cbor} that can also read PCollections.
    */
   public Serializer readerOf(int serializerId, Object value) {
     return serializerId == super.identifier() && hasMarker(value)
@@ -220,8 +220,8 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   /**
-   * Returns the manifest of a value. For an enum constant with a body, the manifest names the enum
-   * class, because Jackson cannot read the constant's anonymous class.
+   * Returns the manifest of a value. For an enum constant with a body, the manifest normally names
+   * the enum class, because Jackson cannot read the constant's anonymous class.
    */
   @Override
   public String manifest(Object value) {

@@ -23,7 +23,7 @@ import scala.util.control.NonFatal;
 
 /**
  * The base class of the journal plugins {@code ReplicatedJournal} and {@code EmbeddedJournal}. It
- * replies to a write directly from the thread that completes the write.
+ * normally replies to a write directly from the thread that completes the write.
  *
  * <p>Pekko's {@code AsyncWriteJournal} would pass the result through a circuit breaker and a chain
  * of futures on the plugin's dispatcher. It would also delay the reply until the earlier writes of
@@ -36,11 +36,12 @@ public abstract class DirectJournal extends AsyncWriteJournal {
    * actor's latest request has been answered. The reply to the actor's next request waits for that
    * future, because the actor matches replies to its persist handlers by their order.
    *
-   * <p>An actor can send a request before its previous request has been fully answered, in two
-   * ways. First, it sends the request as soon as it receives {@code WriteMessagesSuccessful}, which
-   * is only the first of the messages that answer a request. Second, that message does not say
-   * which incarnation of the actor it is for. A restarted actor can therefore mistake a reply to
-   * its previous incarnation for its own, and then has two requests in flight.
+   * <p>An actor can send a request before its previous request has been fully answered, in at least
+   * two ways. First, it may send the request as soon as it receives {@code
+   * WriteMessagesSuccessful}, which is only the first of the messages that answer a request.
+   * Second, that message does not say which incarnation of the actor it is for. A restarted actor
+   * can therefore mistake a reply to its previous incarnation for its own, and then has two
+   * requests in flight.
    */
   private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 

@@ -27,8 +27,8 @@ public final class JacksonSerializers {
   }
 
   /**
-   * Returns true if the bytes are in one of the compression formats of Pekko's Jackson serializers,
-   * gzip or LZ4.
+   * Returns true if the bytes start with the header of one of the compression formats of Pekko's
+   * Jackson serializers, gzip or LZ4.
    */
   public static boolean isCompressed(byte[] bytes) {
     return JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes);

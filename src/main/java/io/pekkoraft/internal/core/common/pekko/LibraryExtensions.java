@@ -4,11 +4,11 @@ import com.typesafe.config.Config;
 import java.util.List;
 
 /**
- * Checks that the application has not removed this library's entries from Pekko's two {@code
- * library-extensions} lists (the classic list and the typed list).
+ * Checks that each of Pekko's two {@code library-extensions} lists (the classic list and the typed
+ * list) still contains at least one extension of this library.
  *
  * <p>The extensions in these lists check a node's settings and start its replicas. If an
- * application replaced one of the lists, its cluster node would run without the event store, which
+ * application replaced one of the lists, its cluster node could run without the event store, which
  * holds the data of the library's replicated journal.
  */
 public final class LibraryExtensions {

@@ -17,8 +17,8 @@ import org.apache.pekko.dispatch.MailboxType;
  *
  * <p>The configuration assigns these mailboxes by the private names of the actors. If a release of
  * Pekko renamed such an actor, the assignment would be ignored silently. Each mailbox type
- * therefore calls {@link #confirm} when Pekko creates the mailbox, and code that depends on the
- * mailbox calls {@link #require}. This class is thread-safe.
+ * therefore calls {@link #confirm} when Pekko creates the mailbox, and a check at the start of a
+ * node calls {@link #require}. This class is thread-safe.
  */
 public final class MailboxHooks implements Extension {
   private static final AbstractExtensionId<MailboxHooks> ID =

@@ -29,7 +29,7 @@ public final class MailboxLookup {
 
   /**
    * Returns an actor name of the form {@code name@group}. Actors that are named like this for the
-   * same Raft group share an event loop; see {@link #loopKey}.
+   * same Raft group normally share an event loop; see {@link #loopKey}.
    */
   public static String nameInGroup(String name, String group) {
     return name + '@' + group;

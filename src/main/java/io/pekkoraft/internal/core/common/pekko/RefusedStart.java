@@ -7,7 +7,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 /**
  * The reason for a coordinated shutdown after an extension of this library has failed to start.
  * {@code reference.conf} assigns exit code 1 to this reason. With the reason that Pekko would use,
- * the process would exit with code 0 despite the failure.
+ * the shutdown would have exit code 0 despite the failure.
  */
 public enum RefusedStart implements CoordinatedShutdown.Reason {
   START_REFUSED;

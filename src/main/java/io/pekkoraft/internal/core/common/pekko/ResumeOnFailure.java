@@ -36,8 +36,8 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
 
   /**
    * Wraps a behavior so that it resumes with its current state after an exception. The failed
-   * message may have left that state partly updated, so use this method only for an actor whose
-   * state does not determine what is written to disk.
+   * message may have left that state partly updated, so use this method only if the correctness of
+   * stored data does not depend on that state.
    */
   public static <M> Behavior<M> around(Class<M> messages, Behavior<M> behavior) {
     return around(messages, behavior, failure -> Behaviors.same());

@@ -48,8 +48,9 @@ public final class IncludedConfigs {
   }
 
   /**
-   * Returns {@code config} without this library's settings. An actor system that uses the result
-   * starts no Raft node, so the library opens no file or port.
+   * Returns {@code config} without the section {@code pekko-raft} and without the setting {@code
+   * CLUSTER_MARK}. An actor system that uses the result starts no Raft node, so the library opens
+   * no file or port.
    */
   public static Config withoutNode(Config config) {
     return config.withoutPath("pekko-raft").withoutPath(CLUSTER_MARK);

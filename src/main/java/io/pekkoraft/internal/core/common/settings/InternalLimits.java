@@ -37,9 +37,10 @@ import java.util.function.BiFunction;
  *     stores its Raft log. A batch of entries that exceeds this size is written on its own
  * @param snapshotMinEntries the usual minimum number of entries between two snapshots, unless
  *     {@code snapshots.max-entries} is lower. {@link SnapshotPolicy} describes the exceptions
- * @param snapshotMaxBytes the total size of the applied entries after which a peer takes a
+ * @param snapshotMaxBytes the total size of the applied entries after which a peer normally takes a
  *     snapshot. {@link SnapshotPolicy} raises this threshold for a large state
- * @param snapshotRetryAfter the maximum time that a peer waits before it retries a failed snapshot
+ * @param snapshotRetryAfter the time after which a peer may retry a failed snapshot. The peer may
+ *     retry earlier if it has applied enough further entries
  * @param snapshotTransfer the limits for sending a snapshot to a follower
  * @param pinBytes the maximum number of bytes of log entries that a leader keeps in addition to
  *     {@code snapshots.keep-size} for a follower that is receiving a snapshot
@@ -257,9 +258,9 @@ public record InternalLimits(
    *
    * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). The WAL holds
    *     the Raft logs of the node's peers as Pekko Persistence events. With larger segments, writes
-   *     wait longer while the WAL reclaims the space of deleted events. The WAL occupies at most
-   *     twice the size of the events that are not deleted, plus 11 segments (8 spare files that are
-   *     kept for reuse, and 3 segments that are being written or await cleaning)
+   *     wait longer while the WAL reclaims the space of deleted events. The WAL normally occupies
+   *     at most twice the size of the events that are not deleted, plus 11 segments (8 spare files
+   *     that are kept for reuse, and 3 segments that are being written or await cleaning)
    * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
    *     metrics
    * @param shutdownTimeout how long a node that is shutting down continues to answer the requests
@@ -276,9 +277,9 @@ public record InternalLimits(
    * @param archiveScrubInterval how often the whole backup archive is read to detect corruption
    * @param maxDiscardedCalls a limit for the handler of a view, which updates the rows of a read
    *     model for each event envelope. If a call of the handler reads rows that have not been
-   *     fetched from the event store yet, its changes are discarded, and the handler is called
-   *     again with those rows. After this number of discarded calls for one envelope, the next call
-   *     blocks its thread until the rows are fetched
+   *     fetched from the event store yet, its changes are discarded, and the handler is normally
+   *     called again with those rows. After this number of discarded calls for one envelope, the
+   *     next call blocks its thread until the rows are fetched
    */
   public record NodeLimits(
       int walSegmentBytes,

@@ -9,7 +9,8 @@ import com.typesafe.config.ConfigValueFactory;
  * <p>For most groups, {@code auto} stands for a default size per group. The exception is the event
  * store, which holds the data of the library's replicated journal and spreads the entities over its
  * Raft groups. The fewer groups it has, the more writes each group receives. For these groups,
- * {@code auto} therefore stands for an equal share of a larger amount; see {@link #sharedAmong}.
+ * {@code auto} therefore stands for an equal share of a larger amount, if that share exceeds the
+ * default; see {@link #sharedAmong}.
  */
 public enum LogSize {
   /**

@@ -208,7 +208,8 @@ public record PeerSettings(
    *     SnapshotPolicy#maxBytes}. While the log is larger, a leader rejects commands until it has
    *     taken a snapshot and discarded entries
    * @param logGrowsWithState true if the limit of the log is raised above {@code maxLogBytes} for a
-   *     large state. This is the case if {@code snapshots.max-log-size} is {@code auto}
+   *     large state. This is the case if {@code snapshots.max-log-size} is {@code auto}, unless
+   *     {@link LogSize#sharedAmong} has replaced that value with a fixed size for the group
    */
   public record Snapshots(
       String directory, SnapshotPolicy policy, long maxLogBytes, boolean logGrowsWithState) {
@@ -254,9 +255,9 @@ public record PeerSettings(
    * Timeouts of clients.
    *
    * @param timeout how long a request of a {@code RaftGroup} or a {@code RaftClient} may take
-   * @param startTimeout the extra time that a newly started {@code RaftGroup} has to find its first
-   *     leader. Until that leader is known, the remainder of this time is added to the {@code
-   *     timeout} of each request
+   * @param startTimeout the extra time that a {@code RaftGroup} has to find its first leader after
+   *     its peers have been spawned. Until that leader is known, the remainder of this time is
+   *     added to the {@code timeout} of each request
    * @param resendAfter how long a {@code RaftClient} waits for a reply before it resends a request,
    *     and how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while it
    *     searches for the leader. It is 1 second by default

@@ -25,8 +25,8 @@ import java.util.function.DoubleSupplier;
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. If the entries total at least 16 MiB, the minimum is multiplied
  *     by the peer's {@link #intervalFactor}. The minimum does not apply when the peer has to free
- *     memory because its in-memory log has reached its limit, or because the logs of all peers on
- *     its node use too much memory
+ *     memory, for example because its in-memory log has reached its limit, or because the logs of
+ *     all peers on its node use too much memory
  * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay on disk
  *     while another peer is missing them, so that the other peer can catch up without the snapshot;
  *     at least 0. A leader may keep more for a follower that is catching up from an earlier
@@ -77,7 +77,7 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   public record Sizes(long lastSnapshot, long logLimit) {}
 
   /**
-   * Returns true if the peer should take a snapshot now.
+   * Returns true if a snapshot is due.
    *
    * @param intervalFactor supplies the peer's {@link #intervalFactor}. It is called only when the
    *     applied entries have reached at least half of {@code minEntries} or of one of the
@@ -98,7 +98,7 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * Returns the minimum number of applied entries before the next snapshot. With large commands,
    * the peers exceed {@code maxBytes} before they have applied {@code minEntries} entries, so
-   * {@code minEntries} alone decides when the snapshot is taken. It is then scaled by the peer's
+   * {@code minEntries} normally decides when the snapshot is taken. It is then scaled by the peer's
    * {@link #intervalFactor} like the other thresholds, so that the peers do not all take their
    * snapshots at the same time.
    */

@@ -22,14 +22,15 @@ public final class TestPlugins {
 
   /**
    * Returns true if the actor system is configured with Pekko's test plugins. This is the case if
-   * the journal or the durable state store is that of the persistence test kit, or if the journal
-   * is {@code inmem} and the snapshot store is also one of Pekko's own.
+   * the journal or the durable state store is that of the persistence test kit. It is normally also
+   * the case if the journal is {@code inmem} and the snapshot store is one of Pekko's own plugins.
    *
    * <p>The {@code inmem} journal alone does not indicate a test, because applications that store
-   * only snapshots or durable states use it in production. In a cluster that does not use this
-   * library's replicated Pekko Persistence journal, {@code inmem} never indicates a test, because
-   * the application's persistence plugins are then unrelated to the state machines that it runs
-   * with {@code ClusterRaft}.
+   * only snapshots or durable states use it in production. If the application includes this
+   * library's cluster configuration but not the configuration of the library's replicated Pekko
+   * Persistence journal, {@code inmem} never indicates a test, because the application's
+   * persistence plugins are then unrelated to the state machines that it runs with {@code
+   * ClusterRaft}.
    */
   public static boolean areUsedBy(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();

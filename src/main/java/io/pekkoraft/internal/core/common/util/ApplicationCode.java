@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.core.common.util;
 
 /**
- * Calls the application's code, such as a state machine's handler, and wraps any exception or
- * {@code Error} that the code throws in an {@link ApplicationFailure}. If a fatal {@code Error}
- * reached the actor system instead, it could shut down the JVM, including all other Raft groups
- * that run in it.
+ * Calls the application's code, such as a state machine's handler. Any exception or {@code Error}
+ * that the code throws reaches the caller as an {@link ApplicationFailure}. If a fatal {@code
+ * Error} reached the actor system instead, it could shut down the JVM, including all other Raft
+ * groups that run in it.
  */
 public final class ApplicationCode {
   private ApplicationCode() {}
@@ -80,7 +80,7 @@ public final class ApplicationCode {
 
     /**
      * Returns a description of the exception. For an {@code Error}, which may have no message, the
-     * description includes the location where it was thrown.
+     * description normally includes the location where it was thrown.
      */
     private static String describe(Throwable thrown) {
       try {

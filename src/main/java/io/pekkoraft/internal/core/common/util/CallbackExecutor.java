@@ -21,8 +21,8 @@ import scala.concurrent.ExecutionContextExecutor;
  *
  * <p>A callback may block. When the callbacks that are queued behind it have waited for {@link
  * #MAX_WAIT}, a timer (the backlog check) starts an additional task to run them. After the actor
- * system has terminated, callbacks run in the common fork-join pool, because dispatchers and timers
- * have stopped.
+ * system has terminated, callbacks normally run in the common fork-join pool, because dispatchers
+ * and timers have stopped.
  */
 final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private static final ExtensionKey<CallbackExecutor> ID =
@@ -118,8 +118,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   /**
-   * Runs {@code work}, and defers starting a task for the callbacks that it submits. See {@link
-   * RaftDispatchers#withCallbacksTogether}.
+   * Runs {@code work}, and normally defers starting a task for the callbacks that it submits. See
+   * {@link RaftDispatchers#withCallbacksTogether}.
    */
   static boolean together(BooleanSupplier work) {
     var burst = BURST.get();
@@ -137,9 +137,9 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   /**
-   * Returns true if the current thread is inside {@link #together} and will start this executor's
-   * task when it leaves that method. If the thread submits callbacks to several executors inside
-   * that method, only the task of the first executor is deferred.
+   * Returns true if the current thread is inside {@link #together} and defers starting this
+   * executor's task until it leaves that method. If the thread submits callbacks to several
+   * executors inside that method, only the task of the first executor is deferred.
    */
   private boolean isPutOff() {
     var burst = BURST.get();
@@ -159,8 +159,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   /**
-   * Starts a task that runs the queued callbacks, unless such a task is already active. Returns
-   * true if a task was started.
+   * Starts a task that runs the queued callbacks, unless the most recently started task is still
+   * active. Returns true if a task was started.
    */
   private boolean startTaskIfIdle() {
     if (current.get() != null) {

@@ -18,9 +18,9 @@ public final class EpochMicros {
 
   /**
    * Converts a time from the Raft log, in milliseconds since 1970, to an {@link Instant}. This
-   * method exists for the library's deterministic code, which is the code that must behave
-   * identically when a simulation is replayed. An architecture test forbids that code to use the
-   * classes of {@code java.time}, except {@code Duration}.
+   * method exists for the library's deterministic code, which must behave identically when a
+   * simulation is replayed. An architecture test forbids that code to use the classes of {@code
+   * java.time}, except {@code Duration}.
    */
   public static Instant instantOfMillis(long epochMillis) {
     return Instant.ofEpochMilli(epochMillis);

@@ -33,7 +33,7 @@ public final class ExceptionCauses {
         : failure;
   }
 
-  /** Returns a short description of the failure for use in a message to an operator. */
+  /** Returns a description of the failure for use in a message to an operator. */
   public static String reasonOf(Throwable failure) {
     var cause = unwrapped(failure);
     return cause instanceof TimeoutException

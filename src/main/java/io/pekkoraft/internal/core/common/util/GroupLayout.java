@@ -29,8 +29,8 @@ public record GroupLayout(int count) {
   }
 
   /**
-   * Returns the number in a group name that consists of {@code prefix} and a number, or empty if
-   * the name has any other form.
+   * Returns the number that follows {@code prefix} in the name of a numbered group, such as 3 in
+   * {@code events-3}. Returns empty for any other name.
    */
   public static Optional<Integer> numberIn(String name, String prefix) {
     return Optional.of(name)

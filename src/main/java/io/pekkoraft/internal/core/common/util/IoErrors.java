@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 
 /**
  * Distinguishes failures of a disk, a database or a network from other exceptions. An I/O error is
- * specific to one peer, whereas a failure that is caused by a command's content occurs on every
- * peer.
+ * normally specific to one peer, whereas a failure that is caused by a command's content occurs on
+ * every peer.
  *
  * <p>Many parsers throw an {@code IOException} for malformed input. The known types of such
  * exceptions, which {@link #INPUT_ERRORS} lists, do not count as I/O errors. The reason is that a

@@ -27,9 +27,10 @@ public final class JobActor<J extends BackgroundJob> {
   private static final Logger LOG = LoggerFactory.getLogger(JobActor.class);
 
   /**
-   * The delay before the next step after a step has thrown an exception. A job handles the failures
-   * that it expects, so this delay applies only to unexpected failures. These include a missing
-   * class and a stack overflow, for which Pekko would otherwise shut down the JVM.
+   * The delay before the next step after the actor has caught an exception from a step. A job
+   * handles the failures that it expects, so this delay applies only to unexpected failures. These
+   * include a missing class and a stack overflow, for which Pekko would otherwise shut down the
+   * JVM.
    */
   static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(10);
 

@@ -5,8 +5,8 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.Call;
 /**
  * Signals to the public API that a command handler is replaying a command from release 0.3.0, so
  * that the API applies the validation rules of that release. After an upgrade, {@code Applier}
- * calls the handler through {@link #call} for each command that a leader running 0.3.0 appended to
- * the log.
+ * calls the handler through {@link #call} if a leader running 0.3.0 appended the command to the
+ * log.
  *
  * <p>The current release accepts a negative delay in {@code Effect.thenStartTimer}, with which a
  * handler schedules a later command. In 0.3.0, that method threw an exception for such a delay, and

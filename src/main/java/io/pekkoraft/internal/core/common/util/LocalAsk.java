@@ -307,9 +307,9 @@ public final class LocalAsk implements Extension {
     @SuppressWarnings("unchecked") // Only replies and failures are stored.
     public void run() {
       if (pending.remove(number) == null) {
-        // The callback was already called. A request may be run twice after the actor system has
-        // terminated, because failOnTermination() also submits requests that end() has already
-        // submitted.
+        // This request is being run again, and only its first run calls the callback. A request may
+        // be run twice after the actor system has terminated, because failOnTermination() also
+        // submits requests that were already submitted, for example by end().
         return;
       }
       if (outcome.get() instanceof Failure failure) {

@@ -16,9 +16,9 @@ public record Namespace(String name) {
   public static final Namespace DEFAULT = new Namespace("");
 
   /**
-   * The reserved namespace in which the migration tool, which imports data from another journal,
-   * stores one durable state for each import that has not finished. {@link #named} rejects this
-   * name, so applications cannot use it.
+   * The reserved namespace in which the migration tool stores one durable state for each import
+   * that has not finished. That tool imports data, for example from another journal. {@link #named}
+   * rejects the name of this namespace, so applications cannot use it.
    */
   public static final Namespace MIGRATION_MARKS = new Namespace("pekko-raft-migration");
 

@@ -61,8 +61,8 @@ public final class RaftDispatchers {
   }
 
   /**
-   * Returns the executor for the application's callbacks, which may block. It runs the callbacks in
-   * batches on the {@link #CLIENTS} dispatcher.
+   * Returns the executor for the application's callbacks, which may block. Until the actor system
+   * terminates, it runs the callbacks in batches on the {@link #CLIENTS} dispatcher.
    */
   public static ExecutionContextExecutor clients(ActorSystem<?> system) {
     return CallbackExecutor.get(system);
@@ -70,9 +70,9 @@ public final class RaftDispatchers {
 
   /**
    * Runs work that completes many requests, and so queues many callbacks on {@link #clients}. The
-   * thread that runs these callbacks is woken only when the work has finished, or after about 10
-   * ms. Otherwise, a thread that was woken for the first callback would go back to sleep before the
-   * second callback arrived, and each callback would cost two context switches.
+   * thread that runs these callbacks is normally woken only when the work has finished, or after
+   * about 10 ms. Otherwise, a thread that was woken for the first callback would go back to sleep
+   * before the second callback arrived, and each callback would cost two context switches.
    *
    * @return the result of {@code work}
    */

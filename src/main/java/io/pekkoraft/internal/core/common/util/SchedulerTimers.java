@@ -33,7 +33,7 @@ public final class SchedulerTimers {
    *
    * <p>A delay of zero disturbs tests that use Pekko's {@code ManualTime}. That scheduler then
    * immediately runs all due timers on the caller's thread, and sets its clock to the due time of
-   * each. If the test is advancing the clock at that moment, the clock ends up short of the time
+   * each. If the test is advancing the clock at that moment, the clock can end up short of the time
    * that the test asked for.
    */
   public static Duration atLeastANanosecond(Duration remaining) {

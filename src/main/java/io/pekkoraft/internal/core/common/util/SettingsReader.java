@@ -48,9 +48,7 @@ public final class SettingsReader {
         });
   }
 
-  /**
-   * Reads a size in bytes, and throws an {@code IllegalArgumentException} unless it is below 2 GiB.
-   */
+  /** Reads a size in bytes, and throws an exception unless it is below 2 GiB. */
   public static int intBytes(Config raftConfig, String key) {
     var bytes = raftConfig.getBytes(key);
     if (bytes > Integer.MAX_VALUE) {
@@ -81,8 +79,8 @@ public final class SettingsReader {
   }
 
   /**
-   * Reads an integer from 1 to {@code max}. For a value outside this range, throws an {@code
-   * IllegalArgumentException} that names the setting.
+   * Reads an integer from 1 to {@code max}. For a value outside this range, throws an exception
+   * that names the setting.
    */
   public static int count(Config config, String key, int max) {
     var value = config.getInt(key);

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 
 /**
  * Checks that the application uses supported versions of Pekko and Scala, and has the Pekko modules
- * that the library needs. The repository's {@code stacks} directory contains the tests of the
+ * that Raft peers need. The repository's {@code stacks} directory contains the tests of the
  * supported versions.
  */
 public final class SupportedStack {
@@ -26,10 +26,10 @@ public final class SupportedStack {
   }
 
   /**
-   * Checks that Pekko Cluster is on the class path if the configuration selects the cluster actor
-   * provider.
+   * Checks that Pekko Cluster Typed is on the class path if the configuration sets {@code
+   * pekko.actor.provider} to {@code cluster}.
    *
-   * @throws IllegalStateException if the configuration requires Pekko Cluster, but it is missing
+   * @throws IllegalStateException if the configuration has that value, but the module is missing
    */
   public static void requireActorProvider(Config config) {
     if (config.getString("pekko.actor.provider").equals("cluster")

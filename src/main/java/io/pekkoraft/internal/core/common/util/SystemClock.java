@@ -11,9 +11,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * system runs.
  *
  * <p>The test kit's simulator runs nodes on simulated machines with virtual time. Code that can run
- * there bases its decisions on this interface instead of the JDK's clocks, so that a simulation is
- * repeatable. The two clocks also follow Pekko's {@code ManualTime} in tests. Outside the
- * single-threaded simulator, implementations are thread-safe.
+ * there normally bases its decisions on this interface instead of the JDK's clocks, so that a
+ * simulation is repeatable. The two clocks also follow Pekko's {@code ManualTime} in tests. Outside
+ * the single-threaded simulator, implementations are thread-safe.
  */
 public interface SystemClock {
   SystemClock JDK = new SystemClock() {};

@@ -88,8 +88,8 @@ final class ClientCommands {
     }
     var commandSequence = session.current().get();
     // Do not use the new session until the expired session has no commands left. A command of the
-    // expired session returns to the queue if the group rejects it without effect, and must then be
-    // sent before the commands that are already waiting.
+    // expired session that has had no effect may still return to the queue, and must then be sent
+    // before the commands that are already waiting.
     if (lastUsed != null && lastUsed != commandSequence && !lastUsed.isIdle()) {
       return;
     }
@@ -116,9 +116,9 @@ final class ClientCommands {
   void tick() {
     var now = setup.nanoTime().getAsLong();
     // Check only the head of the queue, because the oldest command normally times out first. The
-    // exception is a command that arrived before the group had its first leader, because
-    // RaftClientActor gives such a command a later deadline. The commands behind it may then be
-    // failed later than their own deadlines.
+    // exception is a command that arrived while the client was waiting for the group's first
+    // leader, because RaftClientActor may give such a command a later deadline. The commands behind
+    // it may then be failed later than their own deadlines.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }

@@ -48,7 +48,8 @@ final class ClientSession {
   /**
    * Asks the group to open a session, unless such a request is already pending.
    *
-   * @param whenRefused called if the request fails with an error that is not retried
+   * @param whenRefused normally called if a peer rejects the request with an error that is not
+   *     retried
    */
   void open(Consumer<Throwable> whenRefused) {
     if (opening.isPresent()) {
@@ -102,7 +103,7 @@ final class ClientSession {
 
   /**
    * Records that a command of the given session has succeeded. The command has also kept that
-   * session alive, so the next keep-alive can be skipped.
+   * session alive, so the next keep-alive for that session can be skipped.
    */
   void commandAnswered(CommandSequence commandSequence) {
     answeredSinceKeepAlive |= isCurrent(commandSequence);

@@ -12,8 +12,8 @@ import java.util.function.LongFunction;
  * <p>The group applies a command only after its predecessor, and rejects a command that arrives too
  * early. If each rejected command were retried on its own timer, most retries would arrive too
  * early again. Therefore the {@link RequestRetrier} retries only the oldest unanswered command.
- * Whenever it sends that command to a leader, this class sends the later commands after it to the
- * same leader (go-back-N, as in TCP).
+ * When it sends that command to a leader, this class normally sends the later commands after it to
+ * the same leader (go-back-N, as in TCP).
  *
  * <p>For example, commands 5 to 9 are in flight, and the leader rejects 6 because it is overloaded.
  * Commands 7 to 9 now arrive too early, so they are rejected too. When 5 is answered, the client
@@ -91,10 +91,10 @@ final class CommandSequence {
   }
 
   /**
-   * Lets the retrier send and retry the oldest unanswered command, and sends as many later commands
-   * to the same leader as the window allows. Each command starts as a <em>held</em> request, which
-   * the retrier does not send on its own. A command is released to the retrier when it becomes the
-   * oldest.
+   * Lets the retrier send and retry the oldest unanswered command, and sends later commands to the
+   * same leader, at most as many as the window allows. Each command starts as a <em>held</em>
+   * request, which the retrier does not send on its own. A command is released to the retrier when
+   * it becomes the oldest.
    */
   void sendDue() {
     while (!unanswered.isEmpty()) {

@@ -14,8 +14,8 @@ import java.util.TreeSet;
  * state machine publishes while it applies commands.
  *
  * <p>Each peer has its own buffer of published values. For example, a peer that has restarted from
- * a snapshot is missing values that the other peers still have. The subscriber therefore asks every
- * known peer before it fails the subscription.
+ * a snapshot may be missing values that the other peers still have. The subscriber therefore
+ * normally asks every known peer before it fails the subscription.
  */
 final class GapSearch {
   private final SubscriptionFailed reason;

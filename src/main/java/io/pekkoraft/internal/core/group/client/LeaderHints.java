@@ -9,18 +9,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Remembers the {@link NotLeader} replies that a client has received, so that an error message can
- * explain why a request was not served. For example, if the peers name a leader that this client
- * cannot reach, the group may be healthy, and the message should point to the unreachable leader
- * rather than to a missing quorum.
+ * Remembers recent {@link NotLeader} replies that a client has received, so that an error message
+ * can explain why a request was not served. For example, if the peers name a leader that this
+ * client cannot reach, the group may be healthy, and the message should point to the unreachable
+ * leader rather than to a missing quorum.
  */
 final class LeaderHints {
   private final PeerTransport transport;
   private final Map<PeerId, Optional<PeerId>> namedBy = new TreeMap<>();
 
   /**
-   * The error message from each peer whose release of the application does not implement the
-   * version of the state machine that the group needs; see {@link MachineVersion}.
+   * The error messages from peers that have reported that their release of the application does not
+   * implement the version of the state machine that the group needs; see {@link MachineVersion}.
    */
   private final Map<PeerId, String> versionMismatches = new TreeMap<>();
 
@@ -62,7 +62,7 @@ final class LeaderHints {
 
   /**
    * Returns the error message from a peer that cannot serve requests with its version of the state
-   * machine, or empty if no peer has reported such a mismatch.
+   * machine, or empty if no such message is currently recorded.
    */
   Optional<String> versionMismatch() {
     return versionMismatches.values().stream().findFirst();

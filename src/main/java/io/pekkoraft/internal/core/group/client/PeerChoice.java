@@ -20,22 +20,22 @@ import java.util.function.Supplier;
  */
 final class PeerChoice {
   /**
-   * How long a peer that has not answered is avoided. The time is much longer than the reply
-   * timeout, so that the subscriber spends most of its time polling peers that do answer.
+   * How long a peer that has not answered is normally avoided. The time is much longer than the
+   * reply timeout, so that the subscriber spends most of its time polling peers that do answer.
    */
   private static final Duration SUSPICION = Duration.ofSeconds(10);
 
   private final Supplier<List<PeerId>> peers;
 
   /**
-   * For each peer to which a request has recently failed, the time before which that peer is not
-   * asked again.
+   * For a peer to which a request has recently failed, the time before which {@link #next} does not
+   * choose that peer again.
    */
   private final Map<PeerId, Long> backoffUntil = new TreeMap<>();
 
   /**
-   * For each peer that has not answered or has answered with an unexpected error, the time before
-   * which that peer is asked only if no other peer is available.
+   * For a peer that has not answered or has answered with an unexpected error, the time before
+   * which {@link #next} chooses that peer only if no other peer is available.
    */
   private final Map<PeerId, Long> suspectUntil = new TreeMap<>();
 
@@ -56,8 +56,8 @@ final class PeerChoice {
   /**
    * Returns the peer to ask next. The order of preference is the leader, the peer that was asked
    * last, and then the other peers in turn. A peer in {@link #backoffUntil} is never chosen, and a
-   * peer in {@link #suspectUntil} is chosen only as a last resort. Returns empty if no peers are
-   * known or all peers are in a backoff period.
+   * peer in {@link #suspectUntil} is chosen only as a last resort. Returns empty if there is no
+   * peer to choose, for example because all peers are in a backoff period.
    */
   Optional<PeerId> next(long now) {
     backoffUntil.values().removeIf(until -> now - until >= 0);
@@ -84,15 +84,15 @@ final class PeerChoice {
 
   /**
    * Returns the peer that probably leads, or empty if no leader is known. After a request to the
-   * leader has failed, the result is empty until a reply names a leader again.
+   * leader has failed, the result is normally empty until a reply names a leader again.
    */
   Optional<PeerId> leader() {
     return leader;
   }
 
   /**
-   * Records that {@code peer} has answered a poll, and that its reply named {@code namedLeader} as
-   * the leader.
+   * Records that {@code peer} has answered a poll. {@code namedLeader} is the leader that the reply
+   * has named, if any.
    */
   void served(PeerId peer, Optional<PeerId> namedLeader) {
     suspectUntil.remove(peer);
@@ -101,8 +101,8 @@ final class PeerChoice {
   }
 
   /**
-   * Records that a peer could not serve the request and has redirected the subscriber to {@code
-   * namedLeader}.
+   * Records that a peer could not serve the request. {@code namedLeader} is the leader to which
+   * that peer has redirected the subscriber, if any.
    */
   void redirected(Optional<PeerId> namedLeader) {
     namedLeader.ifPresent(suspectUntil::remove);

@@ -77,10 +77,7 @@ public final class PendingRequest<A> {
     UNTIL_DEADLINE
   }
 
-  /**
-   * A function that makes one attempt to send a request, with the same contract as {@link
-   * PeerTransport#ask}.
-   */
+  /** A function that makes one attempt to send a request, like {@link PeerTransport#ask}. */
   @FunctionalInterface
   public interface Attempt<A> {
     boolean send(PeerId to, Duration timeout, Consumer<StatusReply<A>> onReply);

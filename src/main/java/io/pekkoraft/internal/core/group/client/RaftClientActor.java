@@ -179,7 +179,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   private Behavior<Object> onTick() {
     // commands.tick() must run first. If a command times out while it waits for a session, its
-    // error includes the reason why the request to open that session was last rejected.
+    // error can include the reason why the request to open that session was last rejected.
     // requests.tick() may time out that request, and the reason would then be lost.
     commands.tick();
     requests.tick();

@@ -25,8 +25,8 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * Sends the requests of a client to the peers of a group, finds the leader, and retries each
  * request as far as its {@link Retry} policy and its deadline allow (thesis §6.2). For example, if
- * a follower answers {@code NotLeader} and names the leader, the retrier sends the request again to
- * that leader.
+ * a follower answers {@code NotLeader} and names the leader, the retrier normally sends the request
+ * again to that leader.
  *
  * <p>This class is not thread-safe and has no timer of its own. Its owner, such as {@link
  * RaftClientActor} or {@code LeaderRouter}, passes each reply to {@link #answered}, and calls
@@ -411,9 +411,9 @@ public final class RequestRetrier {
   }
 
   /**
-   * Returns the error for a request that timed out and certainly had no effect. The error is {@code
-   * refusal} if a peer gave a reason other than {@code NotLeader}, and otherwise a {@code
-   * NotLeader} that explains the probable cause.
+   * Returns the error for a request that the client has given up on, and that certainly had no
+   * effect. The result is {@code refusal} if that contains an error other than {@code NotLeader},
+   * and otherwise a {@code NotLeader} that explains the probable cause.
    */
   RaftException noEffectError(Optional<RaftException> refusal) {
     return refusal

@@ -32,8 +32,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Runs one subscription to the notifications of a group, on behalf of a {@code NotificationSource}.
- * A notification contains the values that the state machine published while it applied one command.
+ * Runs one subscription to the notifications of a group, normally on behalf of a {@code
+ * NotificationSource}. A notification contains the values that the state machine published while it
+ * applied one command.
  *
  * <p>The position of a subscription consists only of the group's id and a log index, so it does not
  * depend on a particular peer. When the polled peer fails, the actor therefore continues with
@@ -52,8 +53,8 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
 
   /**
-   * How long the search for a peer that still has the requested values (a {@link GapSearch})
-   * continues after every peer has been asked. The search continues because a peer that has not
+   * How long the search for a peer that still has the requested values (a {@link GapSearch}) may
+   * continue after every peer has been asked. The search continues because a peer that has not
    * answered may be restarting.
    */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
@@ -71,9 +72,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private final boolean isTimeManual;
 
   /**
-   * The search for a peer that can continue the subscription. It is present from the time when a
-   * peer reports that it cannot deliver the requested values until the subscription makes progress
-   * again.
+   * The search for a peer that can continue the subscription. The search starts when a peer reports
+   * that it cannot deliver the requested values, and normally ends when the subscription makes
+   * progress again.
    */
   private Optional<GapSearch> search = Optional.empty();
 

@@ -21,10 +21,10 @@ public record SubscriptionStart(
     Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
   /**
    * Creates the parameters with the configured timeout. While a subscription that starts at the
-   * current index is being opened, this actor system's commands to the group are delayed, so that
-   * the subscriber does not miss the values that those commands publish. Such a subscription
-   * therefore uses the timeout of an ordinary client request instead of the timeout for
-   * notifications.
+   * current index is being opened, this actor system's new commands to the group are normally
+   * delayed, so that the subscriber does not miss the values that those commands publish. Such a
+   * subscription therefore uses the timeout of an ordinary client request instead of the timeout
+   * for notifications.
    */
   public static SubscriptionStart of(
       Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {

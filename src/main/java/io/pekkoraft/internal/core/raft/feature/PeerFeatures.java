@@ -154,8 +154,8 @@ public final class PeerFeatures {
   }
 
   /**
-   * Shortens the first election timeout if the peer is the only voter or its group is new. Called
-   * once, after the peer has become a follower for the first time.
+   * May shorten the first election timeout if the peer is the only voter or its group is new.
+   * Called once, after the peer has become a follower for the first time.
    */
   public void onPeerStart() {
     // Keep the full timeout while the peer is bound by its promise to a leader not to vote or

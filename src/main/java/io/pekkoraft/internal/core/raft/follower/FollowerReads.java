@@ -63,9 +63,9 @@ public final class FollowerReads {
    * defined as reads that the leader answers. A client that wants the same guarantee from a
    * follower uses the level {@code Follower}.
    *
-   * <p>The result is also false while the group knows this follower under a different incarnation
-   * (the random id that a peer chooses when it starts with an empty disk), for example because the
-   * follower has lost its disk.
+   * <p>The result is also false while this follower is aware that the group knows it under a
+   * different incarnation (the random id that a peer chooses when it starts with an empty disk),
+   * for example because the follower has lost its disk.
    */
   public boolean canServe(ReadRequest<?> read) {
     return !(read.consistency() instanceof ReadConsistency.Linearizable)

@@ -88,9 +88,9 @@ public final class SnapshotInstaller {
   }
 
   /**
-   * Returns the received fraction, from 0 to 1, of the snapshot that {@link #receiving} returns.
-   * While the on-disk data is being copied from another node, returns the progress of that copy
-   * instead.
+   * Returns the received fraction, from 0 to 1, of the snapshot that {@link #receiving} returns, or
+   * 0 if there is no such snapshot. While the on-disk data for that snapshot is being copied from
+   * another node, returns the progress of that copy instead.
    */
   public double progress() {
     if (receiving().isEmpty()) {

@@ -18,11 +18,11 @@ import java.util.Optional;
  * <p>An <em>incarnation</em> is a random number that a peer chooses when it starts with an empty
  * disk. A founding member (one of the group's initial peers) receives {@code GroupDiscovered} if
  * both the initial and the current configuration record its incarnation. The leader also sends this
- * reply to a learner and to a peer that it is adding. The receiver then joins the group.
+ * reply to a learner and to a peer that it is adding. The receiver then normally joins the group.
  *
  * <p>A sender that the group knows under another incarnation has lost or changed its disk, and
- * receives {@code IncarnationMismatch}. Any other sender that is not a member receives {@code
- * OtherGroup}.
+ * normally receives {@code IncarnationMismatch}. Any other sender that is not a member receives
+ * {@code OtherGroup}.
  */
 record GroupDiscoveryReplies(
     PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {
@@ -41,8 +41,8 @@ record GroupDiscoveryReplies(
         && !request.founders().equals(Configuration.NONE)
         && !state.identity().initialConfiguration().allows(from, request.incarnation())) {
       // The sender is a founding member that was removed from the group and has since started with
-      // an empty disk. Report a mismatch, because a peer that receives one stops acting as a
-      // founding member, and so cannot bootstrap a second group.
+      // an empty disk. Report a mismatch, so that the sender stops acting as a founding member and
+      // does not bootstrap a second group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!known.isMember(from)) {
       otherGroupDetector.onDiscoveryRequest(request);

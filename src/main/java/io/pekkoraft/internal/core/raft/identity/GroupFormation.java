@@ -66,9 +66,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * another incarnation. The peer stores this mismatch in its journal, so that the rule still holds
  * after a restart.
  *
- * <p>A group that was deliberately deleted on this node may still be running on other nodes. The
- * peer ignores a mismatch that such a group reports, so that it can still be a founding member of
- * the replacement. It waits until the other founding members have deleted the old group too.
+ * <p>A group that was deliberately deleted on this node may still be running on other nodes. A
+ * founding member normally ignores a mismatch that such a group reports, so that it can still be a
+ * founding member of the replacement. It waits until the other founding members have deleted the
+ * old group too.
  */
 public final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -94,9 +95,7 @@ public final class GroupFormation {
   /** The last discovery request received from each other peer that belongs to no group. */
   private final SortedMap<PeerId, DiscoverGroup> discoveryRequests = new TreeMap<>();
 
-  /**
-   * The group id of each other peer whose last message showed that it already belongs to a group.
-   */
+  /** The group id of each other peer that is known to belong to a group already. */
   private final SortedMap<PeerId, GroupId> groupsOfOthers = new TreeMap<>();
 
   /**
@@ -119,7 +118,7 @@ public final class GroupFormation {
 
   /**
    * Starts the protocol. If the journal is empty, the peer first chooses an incarnation and stores
-   * it. A peer that is the only founding member bootstraps its group at once.
+   * it. A peer that is the only founding member normally bootstraps its group at once.
    *
    * @param recovered the identity that is stored in the journal; empty if the journal is empty
    */
@@ -168,7 +167,7 @@ public final class GroupFormation {
 
   /**
    * Handles the confirmation that a write to the journal is durable. If this peer has bootstrapped
-   * the group, it then notifies the other founding members.
+   * the group, it then normally notifies the other founding members.
    *
    * @return the peer's identity if its membership in a group is now durable; otherwise empty
    */
@@ -223,10 +222,10 @@ public final class GroupFormation {
    * therefore stops waiting for such a member, provided that the member is not known to belong to a
    * group and that the remaining founding members are a quorum.
    *
-   * <p>This cannot lead to two working groups. The members that are no longer awaited are still
-   * voters in the initial configuration. If they bootstrapped a second group, both groups would
-   * have the same voters. Any two quorums of these voters share a member, and a member belongs to
-   * only one group. So at most one of the groups can have a quorum.
+   * <p>This cannot lead to two working groups with the same voters. The members that are no longer
+   * awaited are still voters in the initial configuration. If they bootstrapped a second group,
+   * both groups would have the same voters. Any two quorums of these voters share a member, and a
+   * member belongs to only one group. So at most one of the groups can have a quorum.
    *
    * <p>This does not protect the entries of an earlier group. If all awaited members and this peer
    * have lost their disks, a member that is no longer awaited may hold the only copy of
@@ -259,11 +258,11 @@ public final class GroupFormation {
   }
 
   /**
-   * Bootstraps the group if this peer is a founding member with a lower id than every {@linkplain
-   * #awaitedFounders awaited founding member}, and the discovery request of each of those members
-   * lists the same incarnations that this peer knows. A request that lists other incarnations may
-   * be outdated: it may have been sent before another founding member changed its disk, so it does
-   * not prove that all disks are empty now.
+   * Bootstraps the group if this peer acts as a founding member and has a lower id than every
+   * {@linkplain #awaitedFounders awaited founding member}, and if the discovery request of each of
+   * those members lists the same incarnations that this peer knows. A request that lists other
+   * incarnations may be outdated: it may have been sent before another founding member changed its
+   * disk, so it does not prove that all disks are empty now.
    */
   private void foundIfAllAreEmpty() {
     var discoveredFounders = discoveredFounders();
@@ -289,9 +288,10 @@ public final class GroupFormation {
   /**
    * Chooses the id of the group that this peer bootstraps. The id also tells every founding member
    * where the group's log starts. Normally the id is a random odd number, which means that the log
-   * starts at index 1. If the group replaces a deleted group, or if its state machine issues
-   * fencing tokens (terms or indexes that must keep increasing even if the group is replaced), the
-   * id is an even number, which is also the group's first term and index (see {@link NewStart}).
+   * starts at index 1. If the group is known to replace a deleted group, or if its state machine
+   * issues fencing tokens (terms or indexes that must keep increasing even if the group is
+   * replaced), the id is an even number, which is also the group's first term and index (see {@link
+   * NewStart}).
    *
    * <p>A group that replaces a deleted group must not reuse that group's terms and indexes. This
    * peer may be running on a new node or a new disk, so it also considers the deleted groups that
@@ -324,9 +324,9 @@ public final class GroupFormation {
 
   /**
    * Returns the {@linkplain NewStart index at which this founding member starts} in the group that
-   * it is joining. Returns empty if the group starts at index 1, or if this peer is not a founding
-   * member. A peer that is added later starts with an empty log and receives a snapshot from the
-   * leader.
+   * it is joining. Returns empty if the group starts at index 1, or if this peer does not join as a
+   * founding member. A peer that is added later starts with an empty log and receives a snapshot
+   * from the leader.
    */
   public Optional<LogIndex> newStart() {
     return joining
@@ -371,8 +371,8 @@ public final class GroupFormation {
   /**
    * Returns whether a discovery request has shown that the sender of {@code groupDiscovered} no
    * longer has the incarnation that the group's initial configuration records for it, and so has
-   * lost its disk. The caller then ignores the message, because the sender may bootstrap another
-   * group.
+   * lost or changed its disk. The caller then ignores the message, because the sender may bootstrap
+   * another group.
    */
   private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
     var request = discoveryRequests.get(groupDiscovered.from());
@@ -385,7 +385,8 @@ public final class GroupFormation {
   /**
    * Handles a message from a peer that already belongs to a group. If the message reports that the
    * group knows this peer under another incarnation, this peer stores the mismatch and stops acting
-   * as a founding member. A report from a group that was deleted on this node is ignored.
+   * as a founding member. A founding member does not do so if the report comes from the group that
+   * was last deleted on this node.
    */
   private void onMemberMessage(PeerEnvelope envelope) {
     var message = envelope.message();

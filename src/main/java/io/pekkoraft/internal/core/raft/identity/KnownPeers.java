@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
  * view to decide whether to accept a message. Most roles know only the peers in the configuration.
  * A leader also knows the peers that it is adding or removing, and the incarnation under which each
  * follower has answered. An incarnation identifies one life of a peer on one disk, and changes when
- * the peer loses its data.
+ * the peer starts with an empty disk.
  */
 public interface KnownPeers {
   /**

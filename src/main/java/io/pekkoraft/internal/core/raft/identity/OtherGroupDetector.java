@@ -51,8 +51,8 @@ public final class OtherGroupDetector {
   private Optional<Discovery> discovery = Optional.empty();
 
   /**
-   * The leader of another group that replicates to this peer, although this peer is the only voter
-   * of its own group. See {@link #isExpectedByOtherGroup}.
+   * The leader of another group that has replicated to this peer, although this peer was the only
+   * voter of its own group. See {@link #isExpectedByOtherGroup}.
    */
   private Optional<OtherLeader> otherLeader = Optional.empty();
 
@@ -135,10 +135,10 @@ public final class OtherGroupDetector {
 
   /**
    * Returns whether this peer's node has probably been started with the wrong data directory. This
-   * is assumed if the peer is the only voter of a group whose founding members (its initial peers)
-   * differ from the founding members that this peer is now configured with, and the leader of
-   * another group has recently been replicating to it. Such a peer must not lead, because its
-   * clients expect the other group.
+   * is normally assumed if the peer is the only voter of a group whose founding members (its
+   * initial peers) differ from the founding members that this peer is now configured with, and the
+   * leader of another group has recently been replicating to it. Such a peer must not lead, because
+   * its clients expect the other group.
    */
   public boolean isExpectedByOtherGroup() {
     return recentOtherLeader().isPresent();
@@ -150,9 +150,9 @@ public final class OtherGroupDetector {
 
   /**
    * Returns whether the founding members of this peer's group differ from the founding members that
-   * are configured now. Returns false in two cases in which a difference is expected: if this peer
-   * was added to its group later, and if the group was created from one surviving peer of a former
-   * group, for example by an operator with {@code recover --new-group}.
+   * are configured now. Normally returns false in two cases in which a difference is expected: if
+   * this peer was added to its group later, and if the group was created from one surviving peer of
+   * a former group, for example by an operator with {@code recover --new-group}.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();
@@ -195,8 +195,8 @@ public final class OtherGroupDetector {
 
   /**
    * Explains why this peer must not lead, or why another peer cannot bootstrap a group with it. The
-   * text continues a sentence that begins with this peer's id. Returns empty if neither conflict
-   * has been seen recently.
+   * text continues a sentence that begins with this peer's id. Returns empty if there is nothing to
+   * report, for example because neither conflict has been seen recently.
    */
   public Optional<String> problem() {
     return recentOtherLeader().map(this::describe).or(this::discoveryProblem);

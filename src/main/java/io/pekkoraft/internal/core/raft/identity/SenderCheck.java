@@ -143,8 +143,8 @@ public final class SenderCheck {
   }
 
   /**
-   * Returns a view that contains exactly the peers in this peer's current configuration. All roles
-   * except the leader use this view.
+   * Returns a view that contains exactly the peers in this peer's current configuration. A role
+   * uses this view unless it has its own, as the leader does.
    */
   public KnownPeers configuredPeers() {
     return configuredPeers;

@@ -69,9 +69,9 @@ public final class CommandAdmission {
 
   /**
    * Checks the conditions that do not depend on the command: no leadership transfer is in progress,
-   * the leader can apply its log, the group is open for writes on this node, and the memory limits
-   * are not exceeded. A group is closed for writes, for example, during a planned failover to
-   * another cluster; see {@link PeerContext#whyClosed}.
+   * the leader can apply its log, the group is open for writes on this node, and the limits on
+   * unwritten bytes and on the log's size are not exceeded. A group is closed for writes, for
+   * example, during a planned failover to another cluster; see {@link PeerContext#whyClosed}.
    *
    * @param successor the target of the current leadership transfer; empty if no transfer is in
    *     progress
@@ -110,8 +110,8 @@ public final class CommandAdmission {
   }
 
   /**
-   * Returns the error for the commands that were already in the log when the leader failed to apply
-   * an entry. These commands may still take effect.
+   * Returns the error for the pending commands, which were already in the log when the leader
+   * failed to apply an entry. These commands may still take effect.
    */
   OutcomeUnknown applyFailedError() {
     var failedEntry = applyRetry.failedEntry().orElseThrow();
@@ -217,9 +217,9 @@ public final class CommandAdmission {
   }
 
   /**
-   * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size}, or if
-   * this peer has used up its share of the memory budget. That budget limits the logs of all peers
-   * on the node together. These limits can be reached when a snapshot is slow or fails.
+   * Rejects a command if the log, which is kept in memory, exceeds {@code max-log-size}, or if this
+   * peer has used up its share of the memory budget. That budget limits the logs of all peers on
+   * the node together. These limits can be reached when a snapshot is slow or fails.
    */
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();
@@ -259,11 +259,12 @@ public final class CommandAdmission {
   }
 
   /**
-   * Serializes a command, and checks that it can be deserialized and is within the size limit.
+   * Serializes a command, and checks that it is within the size limit and, normally, that it can be
+   * deserialized.
    *
    * @param command the command; null for a request that only opens, keeps alive or closes a client
    *     session
-   * @throws CommandRefused if the command cannot be serialized and deserialized, or is too large
+   * @throws CommandRefused if the command cannot be serialized, or fails one of these checks
    * @throws Overloaded if the state machine's pending timers are so large that no further command
    *     is accepted
    */
@@ -274,8 +275,8 @@ public final class CommandAdmission {
     requireCapacityForTimers();
     Encoded encoded;
     try {
-      // Also deserialize the command, because a committed command that no peer can deserialize
-      // would block all peers.
+      // The codec normally also deserializes the command, because a committed command that no peer
+      // can deserialize would block all peers.
       encoded = context.codec().encodeAndReadBack(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
@@ -303,10 +304,10 @@ public final class CommandAdmission {
   }
 
   /**
-   * Checks that an operator may skip the entry at {@code index}, which means that all peers
-   * continue without applying it. The entry must be a command that this leader has failed to apply
-   * and that is not being skipped yet. An entry that the leader has applied must not be skipped,
-   * because a client may already have received its result.
+   * Checks that the entry at {@code index} may be skipped, which means that all peers continue
+   * without applying it. The entry must be a command that this leader has failed to apply and that
+   * is not being skipped yet. An entry that the leader has applied must not be skipped, because a
+   * client may already have received its result.
    *
    * @throws ChangeRefused if the entry must not be skipped
    */

@@ -17,7 +17,7 @@ import java.util.Optional;
  * <p>If the leader's journal, which stores its log on disk, still retains the entry, the follower
  * receives <em>pages</em>, which are batches of entries read from the journal ({@link
  * JournalPages}). Otherwise it receives a snapshot (§7, {@link LeaderSnapshots}). If that transfer
- * may take long, the journal keeps the entries after the snapshot for the follower ({@link
+ * may take long, the journal normally keeps the entries after the snapshot for the follower ({@link
  * LeaderRetention}). The leader holds the page, the snapshot and these entries only while the
  * follower makes use of them, so that a follower that never returns does not occupy memory and disk
  * space forever.
@@ -54,7 +54,7 @@ public final class FollowerCatchUp {
 
   /**
    * Handles the result of reading entries from the journal for a follower. If the journal no longer
-   * has the entries, starts to send a snapshot instead.
+   * has the entries, this method normally starts to send a snapshot instead.
    *
    * @return the follower to which the caller should now send entries; empty if the follower has to
    *     wait for a snapshot, or if the result is no longer needed
@@ -97,8 +97,8 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Stops the snapshot transfer to {@code follower} if the follower's progress shows that it can
-   * continue with the entries in the leader's memory.
+   * Stops the snapshot transfer to a follower whose log was behind, if the follower's progress
+   * shows that it can continue with the entries in the leader's memory.
    */
   void endSnapshotTransferIfDone(PeerId follower, Progress progress) {
     if (progress.isAwaitingSnapshot() && progress.next().previous().isAtLeast(log.base().index())) {

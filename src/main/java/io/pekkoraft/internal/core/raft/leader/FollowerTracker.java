@@ -28,9 +28,9 @@ import org.slf4j.event.Level;
  * its quorum. Learners count as followers. So do peers that are being added, and removed peers that
  * the leader is still notifying of their removal. This class sends no messages.
  *
- * <p>A follower's <em>silence</em> is the time since it last answered a new heartbeat round.
- * Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while the
- * leader does not read its mailbox, so that a pause of the leader does not make its followers
+ * <p>A follower's <em>silence</em> is normally the time since it last answered a new heartbeat
+ * round. Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while
+ * the leader does not read its mailbox, so that a pause of the leader does not make its followers
  * appear silent.
  */
 public final class FollowerTracker {
@@ -114,8 +114,8 @@ public final class FollowerTracker {
 
   /**
    * Pauses replication to the followers in {@code paused}, and resumes replication to all other
-   * followers. A paused follower receives heartbeats, but no entries. The leader pauses followers
-   * whose disks are nearly full.
+   * followers. A paused follower receives heartbeats, but no entries. The leader may pause
+   * followers whose disks are nearly full.
    */
   public void pauseOnly(Set<PeerId> paused) {
     progress.forEach((follower, its) -> its.pause(paused.contains(follower)));
@@ -138,8 +138,8 @@ public final class FollowerTracker {
   }
 
   /**
-   * Starts a new heartbeat round and returns its number. The leader's messages carry this number
-   * until the next round starts.
+   * Starts a new heartbeat round and returns its number. The leader's {@code AppendEntries}
+   * messages carry this number until the next round starts.
    */
   long beginRound() {
     return rounds.begin(context.nanoTime());
@@ -214,8 +214,9 @@ public final class FollowerTracker {
   }
 
   /**
-   * Returns the leader and the followers that have answered, or were added, within the maximum
-   * election timeout.
+   * Returns the leader and the followers that have not been silent for longer than the maximum
+   * election timeout. The result can include a follower that was just added and has not answered
+   * yet.
    */
   public Set<PeerId> recentlyHeard() {
     var recentlyHeard = new TreeSet<PeerId>();
@@ -230,7 +231,10 @@ public final class FollowerTracker {
     return recentlyHeard;
   }
 
-  /** Returns, for each follower, the time since it last answered a new heartbeat round. */
+  /**
+   * Returns how long each follower has been silent, which is normally the time since it last
+   * answered a new heartbeat round.
+   */
   public SortedMap<PeerId, Duration> silence() {
     var now = silenceJudgedAt();
     var silence = new TreeMap<PeerId, Duration>();
@@ -292,9 +296,9 @@ public final class FollowerTracker {
   /**
    * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
    * when other voters fail. Called on each heartbeat tick. If a voter's silence is shorter than at
-   * the previous tick, its silence at the previous tick shows how late its answer was. This method
-   * passes that silence to {@link LeaderContact#followerAnswered}, which can extend the election
-   * timeout so that equally late answers arrive in time.
+   * the previous tick, its silence at the previous tick shows roughly how late its answer was. This
+   * method passes that silence to {@link LeaderContact#followerAnswered}, which can extend the
+   * election timeout so that equally late answers arrive in time.
    */
   public void adaptElectionTimeout() {
     var current = silence();

@@ -79,8 +79,8 @@ public final class HeartbeatSender {
 
   private void sendToAll(boolean mayCoalesce) {
     lastHeartbeatAtNanos = context.nanoTime();
-    // Allow a probe (the one message that searches for the index at which a follower's log matches)
-    // to be sent again, because it may have been lost.
+    // Allow a small probe (the one message that searches for the index at which a follower's log
+    // matches) to be sent again, because it may have been lost.
     followers.all().values().forEach(Progress::heartbeat);
     sendRound(followers.all().keySet(), mayCoalesce);
   }

@@ -73,10 +73,11 @@ final class JournalPages {
   }
 
   /**
-   * Starts to read the follower's next entries from the journal, unless they are already in memory
-   * or being read. No read starts while the follower has yet to acknowledge entries from two pages
-   * that were sent to it. This bounds the data in flight, which matters because a restarted node
-   * catches up in all its groups at once.
+   * Starts to read the follower's next entries from the journal if necessary. For example, no read
+   * is necessary if the entries are already in memory or are being read. Normally no read starts
+   * while the follower has yet to acknowledge entries from two pages that were sent to it. This
+   * bounds the data in flight, which matters because a restarted node catches up in all its groups
+   * at once.
    */
   void readIfNeeded(PeerId follower, Progress progress) {
     var next = progress.next();
@@ -104,8 +105,9 @@ final class JournalPages {
   }
 
   /**
-   * Records the result of a journal read. If the read succeeded, its entries become the follower's
-   * page. Returns the request that the result answers, or empty if the result is no longer needed.
+   * Records the result of a journal read. If the read succeeded and is still needed, its entries
+   * become the follower's page. Returns the request that the result answers, or empty if the result
+   * is no longer needed.
    */
   Optional<Request> onRead(JournalRead result) {
     var request =
@@ -125,10 +127,11 @@ final class JournalPages {
   }
 
   /**
-   * Returns the maximum size of a page in bytes. The size is at most half of the limit on
-   * unacknowledged bytes for one follower, so that two pages fit into that limit. The peers on this
-   * node also share a memory budget for their logs. A page is at most a quarter of one peer's
-   * share, so that pages use only a part of the budget even if all groups read a page at once.
+   * Returns the size limit for a page in bytes. The result is at most half of the limit on
+   * unacknowledged bytes for one follower, so that two pages normally fit into that limit. The
+   * peers on this node also share a memory budget for their logs. A page is normally at most a
+   * quarter of one peer's share, so that pages use only a part of the budget even if all groups
+   * read a page at once.
    */
   private long pageBytes() {
     return Math.min(

@@ -113,7 +113,7 @@ public final class LeaderCommands {
   /**
    * Fails all pending commands with {@code OutcomeUnknown}. Called when this leader has failed to
    * apply a committed entry. The leader cannot apply any later command until a retry of that entry
-   * succeeds or an operator {@linkplain #skip skips} the entry.
+   * succeeds or the entry is {@linkplain #skip skipped}.
    */
   public void applyFailed() {
     pending.abandon(admission.applyFailedError());

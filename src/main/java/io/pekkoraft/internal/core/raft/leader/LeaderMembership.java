@@ -43,7 +43,7 @@ import org.apache.pekko.pattern.StatusReply;
  * </pre>
  *
  * <p>As the leader's {@link KnownPeers}, this class also decides from which peers the leader
- * accepts messages. For that purpose it records the <em>incarnation</em> of each follower, a random
+ * accepts replies. For that purpose it records the <em>incarnation</em> of each follower, a random
  * number that changes when the follower starts with an empty disk. The incarnations of voters are
  * written into new configurations, so that a voter that has lost its data cannot count toward a
  * quorum.
@@ -78,8 +78,9 @@ public final class LeaderMembership implements KnownPeers {
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
   /**
-   * The number of the first heartbeat round (a set of heartbeats that carry the same number) after
-   * the change was requested. New voters must answer this round or a later one.
+   * The number of the heartbeat round (a set of heartbeats that carry the same number) that the
+   * leader sent when it accepted the request for the change. New voters must answer this round or a
+   * later one.
    */
   private long requiredRound;
 
@@ -153,9 +154,9 @@ public final class LeaderMembership implements KnownPeers {
   /**
    * Returns whether this leader is so new that it may not be able to decide on a change yet,
    * because it has not committed an entry of its term or has not received a reply from every other
-   * voter. Returns false once the maximum election timeout has passed since the election. Requests
-   * to such a new leader are common, for example to remove the former leader after a leadership
-   * transfer.
+   * voter. Returns false once the maximum election timeout has passed since the election. A client
+   * may well send a request to such a new leader, for example to remove the former leader after a
+   * leadership transfer.
    */
   private boolean awaitsFirstReplies() {
     var age = context.nanoTime() - electedAtNanos;
@@ -290,8 +291,8 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * Returns whether a new voter has caught up, needs more time or is too slow. A learner that is
-   * being promoted may have lost its disk since its last reply, so a new voter's progress counts
-   * only once it has answered a heartbeat round that started after the request.
+   * being promoted may have lost its disk since its last reply, so the entries that a new voter has
+   * acknowledged count only once it has answered a heartbeat round that started after the request.
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
     var hasAnswered = followers.rounds().answeredBy(newVoter) >= requiredRound;
@@ -332,9 +333,9 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Takes the next step of the membership change if the commit index allows it. Appends the final
-   * configuration C(new) once the joint configuration is committed, and replies to the client once
-   * C(new) is committed.
+   * Takes the next step of the membership change if the commit index allows it. The steps are to
+   * append the final configuration C(new) after the joint configuration is committed, and to reply
+   * to the client after C(new) is committed.
    */
   public void continueChange() {
     retryDeferred();
@@ -363,8 +364,8 @@ public final class LeaderMembership implements KnownPeers {
   /**
    * Returns whether this leader must step down, because a configuration in which it is not a voter
    * is committed. A removed voter can still be elected while it does not know that this
-   * configuration is committed (thesis §4.2.2). It then leads until it has committed an entry of
-   * its own term, which also commits the configuration (§5.4.2).
+   * configuration is committed (thesis §4.2.2). It then normally leads until it has committed an
+   * entry of its own term, which also commits the configuration (§5.4.2).
    */
   public boolean mustStepDown() {
     return state.membership().mustStepDown(state.id(), state.log().committed())
@@ -424,9 +425,9 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * Handles a discovery request, which a peer sends while it does not know its group yet. The
-   * sender may join this group if it is being added as a voter, or if the leader's configuration
-   * lists it as a learner. If a new voter has changed its incarnation while catching up, the
-   * membership change fails.
+   * sender is admitted to this group only if it is being added as a voter, or if the leader's
+   * configuration lists it as a learner. If the leader notices that a new voter has changed its
+   * incarnation while catching up, the membership change fails.
    *
    * @return true if the sender is admitted
    */
@@ -451,8 +452,8 @@ public final class LeaderMembership implements KnownPeers {
     }
     // Restart replication if the leader has recorded progress for an earlier incarnation, because
     // the sender's log is now empty. The second condition covers an earlier incarnation that has
-    // answered only snapshot chunks: it has a match index, but checkIncarnation has not recorded it
-    // in knownIncarnations.
+    // answered only snapshot chunks: it may have a match index, but checkIncarnation has not
+    // recorded it in knownIncarnations.
     if (!hasSameIncarnation
         || !knownIncarnations.containsKey(from) && followers.match(from).isAfter(LogIndex.ZERO)) {
       knownIncarnations.remove(from);

@@ -229,7 +229,9 @@ public final class LeaderReads {
         request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }
 
-  /** Rejects all pending reads with {@code NotLeader}, because this peer no longer leads. */
+  /**
+   * Rejects all pending reads of clients with {@code NotLeader}, because this peer no longer leads.
+   */
   public void abandon() {
     recordFreshness();
     refuse(new NotLeader(Optional.empty()));

@@ -16,15 +16,16 @@ import java.util.TreeMap;
 
 /**
  * Decides which log entries the journals of a group retain although a snapshot already includes
- * them. Each peer has a journal, in which it stores its log on disk. An entry is retained, up to
- * the size limit {@code keep-size}, while any peer is still missing it. A peer that was down
+ * them. Each peer has a journal, in which it stores its log on disk. An entry is normally retained,
+ * up to the size limit {@code keep-size}, while any peer is still missing it. A peer that was down
  * briefly can then catch up from the log instead of receiving a whole snapshot.
  *
  * <p>The followers retain these entries too, because one of them may be the leader when the lagging
- * peer returns. The leader sends them {@link ReleaseLog} once all peers have stored the entries.
+ * peer returns. The leader sends them {@link ReleaseLog} once all peers have stored the entries and
+ * its snapshot includes them.
  *
- * <p>The leader also <em>pins</em> the entries that a follower will need after the snapshot that it
- * is receiving. Pinned entries may exceed {@code keep-size}, up to a separate limit.
+ * <p>The leader may also <em>pin</em> the entries that a follower will need after the snapshot that
+ * it is receiving. Pinned entries may exceed {@code keep-size}, up to a separate limit.
  */
 final class LeaderRetention {
   private final PeerContext context;
@@ -86,8 +87,8 @@ final class LeaderRetention {
   }
 
   /**
-   * Lets the journals discard the entries that all peers have stored, and advances or removes the
-   * pins of followers that have made progress.
+   * Lets the journals discard the entries that all peers have stored, once the leader's snapshot
+   * includes them. Also advances or removes the pins of followers that have made progress.
    */
   void update() {
     var base = state.log().base().index();
@@ -106,9 +107,9 @@ final class LeaderRetention {
     for (var progress : followers.values()) {
       storedByAll = storedByAll.min(progress.match());
     }
-    // Send ReleaseLog only if it lets the journals discard more entries, which requires that a
-    // snapshot includes them. The followers then normally receive one such message per snapshot and
-    // not one per heartbeat.
+    // Send ReleaseLog only if the leader's snapshot includes entries that all peers have stored and
+    // that this leader has not released yet. The followers then normally receive one such message
+    // per snapshot and not one per heartbeat.
     if (storedByAll.min(state.log().compacted()).isAfter(released)) {
       released = storedByAll;
       var release = new ReleaseLog(state.id(), state.term(), released);

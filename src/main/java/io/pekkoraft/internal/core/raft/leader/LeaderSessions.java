@@ -34,8 +34,8 @@ public final class LeaderSessions {
   }
 
   /**
-   * Appends the entry for a session request. The client receives a reply when the entry is applied,
-   * or an error at once if the request is rejected.
+   * Appends the entry for a session request. The client normally receives a reply when the entry is
+   * applied. It receives an error at once if the request is rejected.
    *
    * @param successor the target of the current leadership transfer; empty if no transfer is in
    *     progress

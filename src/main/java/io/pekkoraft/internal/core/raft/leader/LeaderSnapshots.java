@@ -63,14 +63,14 @@ public final class LeaderSnapshots {
 
   /**
    * The followers that have replied {@link Decision#COPYING}: they are copying their on-disk data
-   * from another node, and are offered each newer snapshot.
+   * from another node, and are offered the newest snapshot.
    *
    * <p>A follower leaves this set when it replies {@link Decision#BEHIND}. That reply means that
    * the follower's data is older than the offered snapshot, but that no long copy is running.
-   * Either the copy has not started yet, or it only has to fetch the latest writes. The follower
-   * can install a snapshot only when its data is at least as new as that snapshot. The leader
-   * therefore repeats the same offer, because each newer snapshot would move the target that the
-   * copy has to reach.
+   * Normally, either the copy has not started yet, or it only has to fetch the latest writes. The
+   * follower can install a snapshot only when its data is at least as new as that snapshot. The
+   * leader therefore repeats the same offer, because each newer snapshot would move the target that
+   * the copy has to reach.
    */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
@@ -240,8 +240,8 @@ public final class LeaderSnapshots {
    * Returns whether the transfer to {@code follower} is waiting for disk work that reports no
    * progress and can take long for a large state. Either this leader is reading the snapshot, or
    * the follower is loading the snapshot or copying its on-disk data from another node. {@link
-   * LeaderMembership} keeps waiting for a new voter while this method returns true and that peer
-   * still answers heartbeats.
+   * LeaderMembership} normally keeps waiting for a new voter while this method returns true and
+   * that peer still answers heartbeats.
    *
    * <p>A follower whose copy has stalled still answers heartbeats, but signals the stall by
    * deliberately not answering the snapshot transfer. Its copy no longer counts as disk work once

@@ -33,7 +33,7 @@ import org.apache.pekko.pattern.StatusReply;
  * election timeout.
  *
  * <p>During a transfer, the leader accepts no commands and brings the target's log up to date. It
- * then sends {@code TimeoutNow}, which makes the target start an election at once. The leader
+ * then sends {@code TimeoutNow}, which asks the target to start an election at once. The leader
  * aborts a transfer that takes longer than an election timeout.
  */
 public final class LeadershipTransfer {
@@ -158,7 +158,7 @@ public final class LeadershipTransfer {
 
   /**
    * Transfers leadership before the leader is stopped. Replies when the transfer has completed or
-   * failed, or at once if no peer is a suitable target.
+   * failed, or at once if there is no transfer target.
    */
   public void prepareToStop(PrepareToStop request) {
     if (currentTransfer.isEmpty()) {
@@ -246,9 +246,9 @@ public final class LeadershipTransfer {
 
   /**
    * Reports the outcome of the current transfer, because this peer no longer leads. The outcome is
-   * {@code COMPLETED} if {@code TimeoutNow} was sent and {@link #quorumLost} has not been called
-   * since. Otherwise it is {@code SUPERSEDED}, which means that the peer lost its leadership for a
-   * reason other than the transfer.
+   * {@code COMPLETED} if {@code TimeoutNow} was sent in this transfer and {@link #quorumLost} has
+   * not been called since. Otherwise it is {@code SUPERSEDED}, which normally means that the peer
+   * lost its leadership for a reason other than the transfer.
    */
   public void abandon() {
     currentTransfer.ifPresent(

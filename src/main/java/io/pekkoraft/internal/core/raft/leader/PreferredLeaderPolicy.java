@@ -27,7 +27,7 @@ public final class PreferredLeaderPolicy {
 
   /**
    * Returns the peer to which leadership should be transferred now, or empty if no transfer is due.
-   * Called on each heartbeat.
+   * Called on each regular heartbeat if such transfers are enabled.
    *
    * @param upToDateSuccessor the preferred peer; empty if no peer is preferred, or if the preferred
    *     peer lags behind the leader or is otherwise unsuitable as the leader

@@ -217,8 +217,8 @@ public final class Replicator {
 
   /**
    * Updates which followers {@link QuorumFirst} defers, when the leader commits {@code index}. A
-   * voter that has not stored the entry at {@code index} yet is deferred, so it normally receives
-   * new entries only with the next heartbeat. All other followers receive new entries at once. Does
+   * voter that has not acknowledged the entry at {@code index} yet is deferred, so it normally
+   * receives new entries only with the next heartbeat. The other followers are not deferred. Does
    * nothing unless deferring is enabled and the leader is busy (see {@link QuorumFirst#isActive}).
    */
   public void updateDeferredFollowers(LogIndex index) {
@@ -309,10 +309,11 @@ public final class Replicator {
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
-    // If the entry before nextIndex is no longer in memory, the message names the position just
-    // before the first entry in memory instead. This happens only for a heartbeat, because
-    // canSendEntries lets no entries be sent in this situation. The follower normally rejects the
-    // heartbeat, but even a rejection shows that the follower still follows this leader.
+    // If the term of the entry before nextIndex is no longer in memory, the message names the
+    // position just before the first entry in memory instead. This happens only for a heartbeat,
+    // because canSendEntries lets no entries be sent in this situation. The follower normally
+    // rejects the heartbeat, but even a rejection shows that the follower still follows this
+    // leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(

@@ -14,9 +14,9 @@ import io.pekkoraft.internal.core.raft.rules.replication.CatchUpTarget;
  * duration. Between two batches the peer handles its other messages, so that a long backlog of
  * entries does not delay its replies to the leader.
  *
- * <p>If an entry cannot be applied, {@link ApplyRetry} retries it after a backoff. An operator can
- * also make the group <em>skip</em> such a command, for which the leader appends a {@code SKIP}
- * entry.
+ * <p>If an entry cannot be applied, {@link ApplyRetry} retries it after a backoff. In some cases,
+ * an operator can also make the group <em>skip</em> the failing command, for which the leader
+ * appends a {@code SKIP} entry.
  */
 public final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
@@ -46,12 +46,12 @@ public final class ApplyLoop {
   }
 
   /**
-   * Records the commit index that the leader has announced, which determines the {@link
+   * Records the commit index that the leader has announced, which normally determines the {@link
    * #catchUpTarget()}: the index that this peer has to apply before its status reports it as caught
-   * up. The target is the first announced commit index, and moves to a later commit index only if
-   * this peer lags far behind, because a healthy follower usually lags a little. If this peer's
-   * disk is full, even a small lag moves the target, because that lag will persist: the leader
-   * normally stops sending entries to a follower with a full disk.
+   * up. The first announced commit index becomes the target. A later one replaces it only if this
+   * peer lags far behind, because a healthy follower usually lags a little. If this peer's disk is
+   * full, even a small lag moves the target, because that lag will persist: the leader normally
+   * stops sending entries to a follower with a full disk.
    */
   public void recordLeaderCommit(LogIndex committed) {
     var lag = committed.value() - applier.lastApplied().value();
@@ -89,8 +89,9 @@ public final class ApplyLoop {
    * Checks that this peer has not applied a command that the group skips. A command can fail on the
    * leader, and therefore be skipped, although it has succeeded on this peer. The state of this
    * peer then differs from the state of the other peers, so this method throws an exception. A
-   * restart repairs the state, because the peer then applies its log again without the command. If
-   * the peer's snapshot already includes the command, the peer has to be replaced instead.
+   * restart normally repairs the state, because the peer then applies its log again without the
+   * command. If the peer's snapshot already includes the command, the peer has to be replaced
+   * instead.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -116,9 +117,9 @@ public final class ApplyLoop {
   }
 
   /**
-   * Applies one batch of committed entries, and schedules the next batch if more entries remain.
-   * Does nothing while the backoff for a failed entry is running, or while a state machine that
-   * keeps its data on disk has too many unwritten changes (see {@link
+   * Applies one batch of committed entries, and schedules the next batch if more entries can be
+   * applied. Does nothing while the peer is waiting to retry a failed entry, or while a state
+   * machine that keeps its data on disk has too many unwritten changes (see {@link
    * PeerContext#isDiskStateLagging}).
    *
    * @return true if an entry could not be applied
@@ -160,9 +161,10 @@ public final class ApplyLoop {
   }
 
   /**
-   * Throws an exception if the state machine modifies its state object in place. The failed command
-   * may then have left changes in that object. A retry would apply these changes a second time, so
-   * the peer has to restart and rebuild its state from the log.
+   * Throws an exception if the state machine modifies its state object in place, according to
+   * {@link Applier#isChangedInPlace}. The failed command may then have left changes in that object.
+   * A retry would apply these changes a second time, so the peer has to restart and rebuild its
+   * state from the log.
    */
   private void requireUndone(FailedEntry failed) {
     if (context.isChangedInPlace(applier.machineState())) {

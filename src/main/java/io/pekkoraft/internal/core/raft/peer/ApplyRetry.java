@@ -15,8 +15,8 @@ import java.util.Optional;
  * peer applies no later entry.
  *
  * <p>Meanwhile the peer votes and replicates as usual. If no peer can apply the entry, the entry
- * has to be skipped, and the group must still be able to commit the {@code SKIP} entry that records
- * this decision.
+ * may have to be skipped, and the group must still be able to commit the {@code SKIP} entry that
+ * records this decision.
  */
 public final class ApplyRetry {
   private final PeerContext context;
@@ -50,8 +50,8 @@ public final class ApplyRetry {
   }
 
   /**
-   * Returns whether the next entry to apply has failed and the backoff before its retry is still
-   * running.
+   * Returns whether the peer is waiting for the end of the backoff before it retries the failed
+   * entry.
    */
   boolean isWaiting() {
     return !isBackoffOver && failedEntry.map(FailedEntry::index).filter(this::isNext).isPresent();

@@ -8,9 +8,9 @@ import java.util.Optional;
 /**
  * Decides whether to accept another peer's report that the group knows this peer under another
  * incarnation. An incarnation identifies one life of a peer on one disk, and the group's
- * configuration records the incarnations of its voters. A mismatch therefore means that this peer
- * has lost or changed its disk. The peer neither votes nor becomes a candidate while an accepted
- * report applies.
+ * configuration records the incarnations of its voters. A mismatch therefore normally means that
+ * this peer has lost or changed its disk. The peer neither votes nor becomes a candidate while an
+ * accepted report applies.
  *
  * <p>The report must be based on a newer configuration than the one that this peer uses, that is,
  * on a configuration with a higher log index. Any other report may be outdated, because this peer

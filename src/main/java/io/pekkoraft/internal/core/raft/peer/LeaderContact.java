@@ -15,10 +15,11 @@ import java.util.Optional;
  * that the peer has observed.
  *
  * <p>The time of the last contact lets the peer reject an election that would disrupt a working
- * leader (thesis §4.2.3). The adaptation prevents needless elections on a busy machine, where a
- * healthy leader's heartbeats can arrive later than the configured timeout. A <em>delay</em> is the
- * time between two messages of the same leader, the time for which a follower did not answer, the
- * duration of an election that this peer has won, or the lateness of one of the peer's own timers.
+ * leader (thesis §4.2.3). The adaptation helps to prevent needless elections on a busy machine,
+ * where a healthy leader's heartbeats can arrive later than the configured timeout. A
+ * <em>delay</em> is the time between two messages of the same leader, the time for which a follower
+ * did not answer, the duration of an election that this peer has won, or the lateness of one of the
+ * peer's own timers.
  */
 public final class LeaderContact {
   private final PeerState state;
@@ -40,9 +41,9 @@ public final class LeaderContact {
   private Optional<Long> votedAt = Optional.empty();
 
   /**
-   * The leader from which this peer last received a message, and that leader's term. Null before
-   * the first message from a leader, and after {@link #heardDeposedLeader} has recorded a delay, so
-   * that the same silence is not recorded twice.
+   * The leader from which this peer last accepted a message, and that leader's term. Null before
+   * the first such message, and after {@link #heardDeposedLeader} has recorded a delay, so that the
+   * same silence is not recorded twice.
    */
   private Sender lastSender;
 
@@ -62,7 +63,8 @@ public final class LeaderContact {
 
   /**
    * Returns the clock with which this peer measures how long other peers have been silent. The
-   * clock stops while this peer is too busy to read its mailbox.
+   * clock normally stops while a timer is overdue because this peer is too busy to read its
+   * mailbox.
    */
   public MailboxClock clock() {
     return clock;
@@ -88,10 +90,11 @@ public final class LeaderContact {
   }
 
   /**
-   * Records a message from a leader of an older term. If that leader is the last one that this peer
-   * has heard from, the time since its previous message is recorded as a delay. No delay is
-   * recorded if the minimum election timeout cannot be extended to twice that time. Such a long
-   * silence suggests that the leader was disconnected rather than slow.
+   * Records a message from a leader of an older term. If the last message that this peer accepted
+   * from any leader had the same sender and term, the time since that accepted message is recorded
+   * as a delay, at most once. No delay is recorded if the minimum election timeout cannot be
+   * extended to twice that time. Such a long silence suggests that the leader was disconnected
+   * rather than slow.
    */
   public void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -140,8 +143,9 @@ public final class LeaderContact {
   }
 
   /**
-   * Returns whether the leader of the current term appears silent only because a test has advanced
-   * the clock in a jump with {@code ManualTime}. That leader is still leading, and would have sent
+   * Returns whether a test controls the clock with {@code ManualTime}, and the leader that this
+   * peer has heard from in the current term is still leading and reachable. If that leader appears
+   * silent, the test has only advanced the clock in a jump, and the leader would have sent
    * heartbeats in real time.
    */
   boolean hasMissedHeartbeatsInJump() {
@@ -163,9 +167,9 @@ public final class LeaderContact {
   }
 
   /**
-   * Returns the current range of the election timeout. The configured range is extended to cover
-   * the delays that this peer has recently observed, and is at least as long as the {@linkplain
-   * LeasePromise lease that the peer has promised} to a leader.
+   * Returns the current range of the election timeout. The configured range is extended, up to a
+   * limit, to cover the delays that this peer has recently observed. The timeout is also at least
+   * as long as the {@linkplain LeasePromise lease that the peer has promised} to a leader.
    */
   public ElectionTimeout electionTimeout() {
     return settings

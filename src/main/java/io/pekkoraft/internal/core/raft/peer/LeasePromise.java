@@ -5,9 +5,9 @@ import java.util.function.LongSupplier;
 
 /**
  * A follower's promise that, for a limited time, it neither votes for another peer nor becomes a
- * candidate. While a quorum is bound by such promises, the leader holds a lease and can answer
- * reads without contacting the followers (thesis §6.4.1). A leadership transfer overrides the
- * promise, so the leader does not use its lease during a transfer.
+ * candidate. Such promises from a quorum give the leader a lease, during which it can answer reads
+ * without contacting the followers (thesis §6.4.1). A leadership transfer overrides the promise, so
+ * the leader does not use its lease during a transfer.
  *
  * <p>The leader sends the lease duration in its requests, because this peer's settings may differ
  * from the leader's. The promise lasts at least that duration from the arrival of each request. A

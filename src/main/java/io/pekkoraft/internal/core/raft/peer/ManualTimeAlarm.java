@@ -8,8 +8,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * The {@link ElectionAlarm} that a peer uses when a test advances the clock in jumps with Pekko's
- * {@code ManualTime}. A jump fires all due timers without giving the leader a chance to send
- * heartbeats, so an ordinary alarm would expire and a healthy group would lose its leader. See
+ * {@code ManualTime}. A jump fires all due timers without waiting for the leader to send
+ * heartbeats, so an ordinary alarm could expire and a healthy group could lose its leader. See
  * {@link ManualTimePeers}.
  */
 final class ManualTimeAlarm extends ElectionAlarm {

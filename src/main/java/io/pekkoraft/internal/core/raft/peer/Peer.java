@@ -49,7 +49,7 @@ public final class Peer {
 
   /**
    * The time at which this peer last received {@code PrepareToStop}, in nanoseconds; empty if it
-   * has not received that message.
+   * has not received that message since it started its first role.
    */
   private Optional<Long> preparingToStopSince = Optional.empty();
 

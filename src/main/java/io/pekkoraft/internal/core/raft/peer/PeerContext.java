@@ -86,8 +86,9 @@ public final class PeerContext {
   }
 
   /**
-   * Returns whether the state machine keeps its data on a disk whose free space has fallen below
-   * the amount that the node keeps in reserve; see {@link DiskState#spareBytes}.
+   * Returns whether the state machine keeps its data on a disk that counts as nearly full, because
+   * its free space has fallen below the amount that the node keeps in reserve; see {@link
+   * DiskState#spareBytes}.
    */
   public boolean isDiskFull() {
     return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
@@ -119,8 +120,8 @@ public final class PeerContext {
 
   /**
    * Returns the wall-clock time, in milliseconds since 1970. The wall clock may jump, so it is not
-   * used for Raft's timeouts. It is used for the timestamps that a leader adds to log entries, and
-   * for the state machine's timers that are due at an instant.
+   * used for Raft's timeouts. It is used, for example, for the timestamps that a leader adds to log
+   * entries, and for the state machine's timers that are due at an instant.
    */
   public long wallMillis() {
     return setup.environment().wallMillis().getAsLong();
@@ -140,8 +141,8 @@ public final class PeerContext {
   }
 
   /**
-   * Returns how late a Pekko actor timer may fire on an idle computer. A longer delay indicates
-   * that the peer was busy or paused.
+   * Returns how late a Pekko actor timer may fire on an idle computer. A longer delay is taken as a
+   * sign that the peer was busy or paused.
    */
   public Duration usualTimerDelay() {
     return settings().heartbeatInterval().dividedBy(4);
@@ -169,7 +170,9 @@ public final class PeerContext {
 
   /**
    * Returns whether the placement driver, which assigns replicas to cluster nodes, is adding {@code
-   * other} to the group, is removing it, or has removed it. See {@link
+   * other} to the group or removing it, as far as this node knows. The result is also true if the
+   * driver's assignment for the group does not include {@code other}, for example because the
+   * driver has removed it. See {@link
    * io.pekkoraft.internal.core.raft.protocol.PeerNetwork#isMoving}.
    */
   public boolean isMoving(PeerId other) {
@@ -198,9 +201,9 @@ public final class PeerContext {
 
   /**
    * Sends a {@code Flush} message to the peer itself, unless one is already pending. This message
-   * starts the next write to the journal in which the peer stores its term, vote and log. The
-   * message is handled after those that are already in the mailbox, so that their changes can share
-   * one write.
+   * normally starts the next write to the journal in which the peer stores its term, vote and log.
+   * The message is handled after those that are already in the mailbox, so that their changes can
+   * share one write.
    */
   public void requestFlush() {
     if (!flushRequested) {

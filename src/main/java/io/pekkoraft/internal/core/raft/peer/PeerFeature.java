@@ -70,7 +70,8 @@ public interface PeerFeature {
 
   /**
    * Returns the reason why this peer cannot serve clients, if the problem is one that waiting for
-   * an election would not solve. The reason is included in the error that a client receives.
+   * an election would not solve. The reason is included in the error with which the peer redirects
+   * a client.
    *
    * @return one or more sentences for the operator, or empty if this feature knows no such reason
    */

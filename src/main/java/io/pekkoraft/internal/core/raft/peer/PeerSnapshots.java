@@ -40,15 +40,16 @@ import org.apache.pekko.pattern.StatusReply;
  * <p>The log is kept in memory, and a snapshot lets the peer discard entries. This class therefore
  * also enforces the limits on the log's memory: {@code max-log-size}, and the {@code MemoryBudget}
  * that all peers of the node share. When memory is short, the peer takes a snapshot early. If the
- * snapshot is slow or fails, a leader rejects commands and a follower rejects entries.
+ * snapshot is slow or fails and the peer reaches its limit, a leader rejects commands and a
+ * follower rejects entries.
  */
 public final class PeerSnapshots {
   /**
    * Determines how much of the log stays in memory if the state machine keeps its data on disk. The
-   * peer {@linkplain #unloadApplied unloads} applied entries once the log in memory exceeds {@code
-   * max-log-size} divided by this number, for example 256 KiB for a setting of 128 MiB. So little
-   * is enough because a leader can read older entries back from its journal if a follower needs
-   * them.
+   * peer tries to {@linkplain #unloadApplied unload} applied entries once the log in memory exceeds
+   * {@code max-log-size} divided by this number, for example 256 KiB for a setting of 128 MiB. So
+   * little is enough because a leader can normally read older entries back from its journal if a
+   * follower needs them.
    */
   private static final int LOADED_LOG_DIVISOR = 512;
 
@@ -73,8 +74,9 @@ public final class PeerSnapshots {
   private long bytesSinceSnapshot;
 
   /**
-   * The value of {@code bytesSinceSnapshot} just before the peer last started to take a snapshot.
-   * This value is added back to {@code bytesSinceSnapshot} if that snapshot fails.
+   * The value of {@code bytesSinceSnapshot} just before the peer last started to take a snapshot,
+   * or 0 if the peer has installed a snapshot since then. This value is added back to {@code
+   * bytesSinceSnapshot} if taking the snapshot fails.
    */
   private long bytesBeforeSnapshot;
 
@@ -101,8 +103,9 @@ public final class PeerSnapshots {
   private Optional<NotInstalled> notInstalled = Optional.empty();
 
   /**
-   * The number of the journal event that put the current snapshot into effect, until that event is
-   * durable and the superseded snapshot files are deleted; 0 at all other times.
+   * The number of the journal event that put the current snapshot into effect, as long as the
+   * deletion of the superseded snapshot files waits for that event to become durable; 0 at all
+   * other times.
    */
   private long supersedingEvent;
 
@@ -206,9 +209,9 @@ public final class PeerSnapshots {
    * state machine. They also change after an upgrade from release 0.3.0 of this library, because
    * commands that a leader of that release appended are applied as that release applied them.
    *
-   * <p>If the rules have changed since the last snapshot, the peer takes a snapshot at once. It
-   * then never has to replay those entries, and the next release can remove the code for the old
-   * rules.
+   * <p>If the rules have changed since the last snapshot, the peer normally takes a snapshot at
+   * once. With that snapshot, it no longer has to replay those entries, and the next release can
+   * remove the code for the old rules.
    */
   private boolean needsFormerRules() {
     return applier.rulesChangedAt().isAfter(lastIncludedIndex());
@@ -263,8 +266,9 @@ public final class PeerSnapshots {
   /**
    * Starts to take a snapshot outside the regular schedule, for example because a follower needs a
    * snapshot and the one in effect is unreadable or too old. Does nothing if the entry at {@code
-   * index} is not applied yet, a snapshot is already being taken, the last attempt failed recently,
-   * or a command is being skipped (the group has been asked not to apply it).
+   * index} is not applied yet, a snapshot is already being taken, or the last attempt failed
+   * recently. Also does nothing if the snapshot would include a skipped command (one that the group
+   * has been asked not to apply), but not the later entry that skips it.
    *
    * @param index the index of an entry that the snapshot must include
    * @return true if the peer has started to take the new snapshot
@@ -324,8 +328,8 @@ public final class PeerSnapshots {
 
   /**
    * Handles the result of taking a snapshot. A successful snapshot is normally put into effect, and
-   * the entries that it includes are discarded from memory. After a failure, the next attempt is
-   * delayed. A client that requested the snapshot receives the result.
+   * the entries that it includes are discarded from memory. After a failure, the next automatic
+   * attempt is delayed. A client that requested the snapshot receives the result.
    */
   public void onTakeResult(TakeResult result) {
     taking = false;
@@ -388,15 +392,15 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Returns whether this peer should take a snapshot to free memory. This is the case if its log
-   * has reached a limit, or if the node's memory budget has asked it to free memory.
+   * Returns whether this peer should take a snapshot to free memory. This is the case, for example,
+   * if its log has reached a limit, or if the node's memory budget has asked it to free memory.
    *
-   * <p>The budget asks the peers that hold the most memory first, and asks no further peer while it
-   * expects their snapshots to free enough. If those snapshots are slow, this peer could reach its
-   * limit without being asked. It therefore also takes a snapshot on its own initiative once it
-   * uses half of the memory that is available to it. A snapshot frees only applied entries, so the
-   * peer does this only if the entries applied since its last snapshot make up at least a quarter
-   * of the available memory.
+   * <p>The budget normally asks the peers that hold the most memory first, and asks no further peer
+   * while it expects their snapshots to free enough. If those snapshots are slow, this peer could
+   * reach its limit without being asked. It therefore also takes a snapshot on its own initiative
+   * once it uses half of the memory that is available to it. A snapshot frees only applied entries,
+   * so the peer does this only if the entries applied since its last snapshot make up at least a
+   * quarter of the available memory.
    */
   private boolean mustFreeMemory() {
     var memory = context.memory();
@@ -463,7 +467,7 @@ public final class PeerSnapshots {
 
   /**
    * Returns the effective value of {@code max-log-size} in bytes. With the setting {@code auto},
-   * the limit grows with the size of the snapshot in effect.
+   * the limit can grow with the size of the snapshot in effect.
    */
   public long maxLogBytes() {
     return context.settings().snapshots().maxLogBytesFor(sizeInEffect());

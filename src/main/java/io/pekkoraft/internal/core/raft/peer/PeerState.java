@@ -152,7 +152,9 @@ public final class PeerState {
 
   /**
    * Returns true if the group knows this peer under a different incarnation, according to this
-   * peer's own configuration or to a report from another peer.
+   * peer's own configuration or to another peer's report. A report counts only if this peer has
+   * {@linkplain #acceptMismatch accepted} it and it still applies to this peer's current
+   * configuration.
    */
   public boolean hasIncarnationMismatch() {
     return incarnationCheck.isInForce() || !configuration().allows(id(), incarnation());
@@ -363,18 +365,18 @@ public final class PeerState {
 
   /**
    * Records that the peer cannot apply its log, and must continue from a leader's snapshot. This
-   * happens when the log contains commands for an old version of the state machine's rules, which
-   * the application on this node no longer implements; see {@code VersionMismatch}.
+   * can happen when the log contains commands for an old version of the state machine's rules,
+   * which the application on this node no longer implements; see {@code VersionMismatch}.
    */
   public void requireSnapshot() {
     cannotReplay = true;
   }
 
   /**
-   * Returns true if the peer has lost its snapshot or cannot apply its log, and therefore asks the
-   * leader for a snapshot. A peer never installs a snapshot that ends before its commit index.
-   * While the peer waits, it therefore does not advance that index. Otherwise each snapshot could
-   * be too old by the time it arrives.
+   * Returns true if the peer has lost its snapshot, or {@link #requireSnapshot} has recorded that
+   * it cannot apply its log. The peer then asks the leader for a snapshot. A peer never installs a
+   * snapshot that ends before its commit index. While the peer waits, it therefore does not advance
+   * that index. Otherwise each snapshot could be too old by the time it arrives.
    */
   public boolean needsSnapshot() {
     return cannotReplay || isSnapshotLost();

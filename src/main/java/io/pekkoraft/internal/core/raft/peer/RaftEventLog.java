@@ -79,8 +79,9 @@ public final class RaftEventLog {
   }
 
   /**
-   * Returns true if the event is an expected result of stopping the peer, and so needs no warning.
-   * When all nodes stop at once, a leader can neither transfer its leadership nor keep its quorum.
+   * Returns true if the event reports the end of a leadership transfer or a lost quorum while the
+   * peer is about to be stopped. Such an event needs no warning, because a leader can neither
+   * transfer its leadership nor keep its quorum when all nodes stop at once.
    */
   private boolean isPartOfStop(RaftEvent event) {
     return (event instanceof RaftEvent.LeadershipTransferEnded

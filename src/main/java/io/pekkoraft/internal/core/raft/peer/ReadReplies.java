@@ -18,7 +18,7 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * Answers read requests from this peer's local state, or rejects them with an error.
  *
- * <p>All roles share one instance. A role first makes sure that the state is recent enough for the
+ * <p>The roles share one instance. A role first makes sure that the state is recent enough for the
  * requested consistency, for example with {@link #isFreshEnough} or by obtaining a read index
  * (thesis §6.4), and then calls {@link #answer}.
  */
@@ -50,8 +50,8 @@ public final class ReadReplies {
   }
 
   /**
-   * Returns true if the peer's current state satisfies {@code consistency} without contacting a
-   * leader. The result is valid in any role.
+   * Returns true if the peer's current state is known to satisfy {@code consistency} regardless of
+   * the peer's role, and without contacting a leader.
    */
   public boolean isFreshEnough(ReadConsistency consistency) {
     return freshness.allows(consistency, applier.lastApplied(), context.nanoTime());

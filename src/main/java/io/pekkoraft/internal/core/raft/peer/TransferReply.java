@@ -11,8 +11,8 @@ import org.apache.pekko.pattern.StatusReply;
  * which peer is the next leader. The result is not known earlier, because the former leader steps
  * down when the election begins, and a peer other than the transfer target may win that election.
  *
- * <p>The request succeeds if the former leader learns in time that the transfer target is the next
- * leader. Otherwise it fails with {@code OutcomeUnknown}.
+ * <p>A request whose reply is delayed succeeds if the former leader learns in time that the
+ * transfer target is the next leader. Otherwise it fails with {@code OutcomeUnknown}.
  */
 public final class TransferReply {
   private record Waiting(PeerId successor, ActorRef<StatusReply<PeerId>> replyTo) {}

@@ -9,8 +9,8 @@ import java.io.OutputStream;
 /**
  * A flag that aborts the reading or writing of a snapshot when the peer stops. The snapshot's
  * streams are wrapped so that they throw once the flag is set. Without this flag, the snapshot
- * directory would stay locked until the operation completes, and the peer could not be restarted
- * until then.
+ * directory would stay locked until the operation completes, and a restarted peer could not use the
+ * directory until then.
  */
 public final class CancellationFlag {
   private volatile boolean isCancelled;

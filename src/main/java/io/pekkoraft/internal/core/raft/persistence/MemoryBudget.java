@@ -21,10 +21,10 @@ import org.apache.pekko.actor.typed.Extension;
  * and the distributed locks. Each peer may therefore fill only a part of the memory that the other
  * peers leave {@linkplain Account#available available}, and only its own group rejects commands
  * when it reaches that limit. For a leader, that part is normally three quarters, and one half if
- * its snapshots fail. With a budget of 128 MiB, a leader whose snapshots fail rejects commands once
- * it holds 64 MiB, and a second such leader once it holds 32 MiB. Network switches share their
- * buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory
- * Packet Switches", 1998).
+ * its snapshots fail. For example, with an otherwise unused budget of 128 MiB, a leader whose
+ * snapshots fail rejects commands once it holds 64 MiB, and a second such leader once it holds 32
+ * MiB. Network switches share their buffers in the same way (Choudhury and Hahne, "Dynamic Queue
+ * Length Thresholds for Shared-Memory Packet Switches", 1998).
  *
  * <p>This class is thread-safe.
  */
@@ -273,7 +273,8 @@ public final class MemoryBudget implements Extension {
     private boolean askedThisRound;
 
     /**
-     * The number of bytes that the peer still held after it last freed as much memory as it could.
+     * The part of {@link #bytes} that the peer could not free when it was last asked to free
+     * memory.
      */
     private long unfreeable;
 

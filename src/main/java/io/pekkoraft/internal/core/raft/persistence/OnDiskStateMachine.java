@@ -12,8 +12,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public interface OnDiskStateMachine {
   /**
-   * Informs the state machine which peer runs it. Called once, when the peer starts. Must not
-   * block.
+   * Informs the state machine which peer runs it. Called once, normally when the peer starts. Must
+   * not block.
    */
   void attach(ActorSystem<?> system, String group, PeerId peer);
 

@@ -29,8 +29,8 @@ final class PageReader implements JournalReplay.Listener {
   private long lastSequenceNr;
 
   /**
-   * True if the replay has left out an event or entry before a later one, because the journal has
-   * deleted some of the events since the page was located.
+   * True if the replay has left out an event or entry before a later one, normally because the
+   * journal has deleted some of the events since the page was located.
    */
   private boolean hasGap;
 

@@ -31,8 +31,7 @@ public sealed interface PeerEvent {
   /**
    * The group {@code reportingGroup} has reported an incarnation mismatch: the group knows a peer
    * with this peer's name, but has recorded a different incarnation for it (see {@link
-   * PeerCreated}). This peer has therefore lost or replaced the journal with which it joined the
-   * group.
+   * PeerCreated}). This normally means that this peer has lost or replaced its journal.
    */
   record IncarnationMismatch(GroupId reportingGroup) implements PeerEvent {}
 
@@ -58,8 +57,8 @@ public sealed interface PeerEvent {
    *
    * <p>The jump lets a new group start above all terms and indexes of a former group with the same
    * name, because applications use these numbers as fencing tokens. The event is written after
-   * {@link GroupForced}. A founding member also writes it together with {@link GroupJoined} if the
-   * group's first index is higher than 1 (see {@code NewStart}).
+   * {@link GroupForced}. A founding member that writes {@link GroupJoined} also writes this event
+   * if the group's first index is higher than 1 (see {@code NewStart}).
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 
@@ -121,10 +120,9 @@ public sealed interface PeerEvent {
    * unless the value is the initial one, so that the information survives the deletion of older
    * events.
    *
-   * @param journalLoss the journal's loss marker at the time of this event. The journal changes
-   *     this number whenever it detects that it has lost acknowledged writes. It is 0 if the
-   *     journal had detected no loss. If the journal reports a different value during recovery, it
-   *     has lost writes again, and the peer is incomplete
+   * @param journalLoss a number that identifies the last loss of acknowledged writes that the
+   *     journal had detected at the time of this event, or 0 if it had detected no loss. If the
+   *     journal reports a different loss during recovery, the peer is incomplete
    */
   record Completeness(boolean isComplete, long journalLoss) implements PeerEvent {
     /** The value that applies to a journal that contains no {@code Completeness} event. */

@@ -93,8 +93,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    *
    * @param after the entries after this index are retained, up to a total size of {@code
    *     keepBytes}. Normally, this is an index up to which all peers have stored the log
-   * @param pinnedAfter the index after which a follower that is catching up from a snapshot needs
-   *     the entries, or empty if no follower needs such entries
+   * @param pinnedAfter if present, the index after which a follower that is catching up from a
+   *     snapshot needs the entries
    * @param pinBytes the number of bytes by which the entries after {@code pinnedAfter} may exceed
    *     {@code keepBytes}
    */

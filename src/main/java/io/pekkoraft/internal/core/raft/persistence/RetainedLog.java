@@ -15,13 +15,14 @@ import java.util.TreeMap;
 
 /**
  * Tracks where the log entries are in a peer's journal. {@link PeerPersistence} uses this class to
- * read entries for followers that are behind. After a snapshot, the peer removes the included
- * entries from memory, but the journal <em>retains</em> them for a while, so that a follower that
- * is missing them does not need a whole snapshot. This class finds the journal events that contain
- * such entries, and decides when those events may be deleted.
+ * read entries for followers that are behind. After a snapshot, the peer frees the memory of
+ * entries that the snapshot includes, but the journal normally <em>retains</em> them for a while,
+ * so that a follower that is missing them does not need a whole snapshot. This class finds the
+ * journal events that contain such entries, and decides when those events may be deleted.
  *
  * <p>The class holds no entries. It keeps one record for each term, and one for each
- * <em>block</em>, a run of consecutive events of about 64 KiB that is read as a unit.
+ * <em>block</em>, a run of consecutive events that is read as a unit and has a target size of 64
+ * KiB.
  *
  * <p>Three log indexes divide the log into parts. The entries after the <em>floor</em> can be read
  * from the journal, the <em>base</em> is the last index that a compaction removed from memory, and
@@ -118,7 +119,7 @@ final class RetainedLog {
       compact(compacted.base());
     } else if (event instanceof GroupForced) {
       // This peer has become the only member of a new group. Do not send the stored entries to
-      // followers, because they contain the configurations of the group to which the peer belonged
+      // followers, because they may contain configurations of the group to which the peer belonged
       // before.
       released = released.max(last);
     }
@@ -142,7 +143,8 @@ final class RetainedLog {
     // A SKIP entry makes all peers skip an earlier command. Stop reading the SKIP entry and all
     // earlier entries from the journal for followers. The journal is read one page of entries at a
     // time, so a follower could otherwise apply the command before it receives the SKIP entry. A
-    // follower that needs entries that are no longer in memory then receives a snapshot instead.
+    // follower that needs these entries when they are no longer in memory receives a snapshot
+    // instead.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();
@@ -200,12 +202,12 @@ final class RetainedLog {
 
   /**
    * Releases the oldest blocks so that their journal events can be deleted. This method releases no
-   * entry after the base. A block is released if no follower needs it, if {@link #discarded} covers
-   * it, or if the retained entries exceed {@code keepBytes}.
+   * entry after the base. The oldest block is released if {@code needed} does not ask for its
+   * entries, if {@link #discarded} covers it, or if the retained entries exceed {@code keepBytes}.
    *
    * <p>A follower that is catching up from a snapshot will next need the entries that follow that
-   * snapshot. These entries are <em>pinned</em>. For a block with pinned entries, the limit is
-   * {@code keepBytes} plus {@code needed.pinBytes()}.
+   * snapshot. The caller can <em>pin</em> these entries with {@code needed.pinnedAfter()}. For a
+   * block with pinned entries, the limit is {@code keepBytes} plus {@code needed.pinBytes()}.
    */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();

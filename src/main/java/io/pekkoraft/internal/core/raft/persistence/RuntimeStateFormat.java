@@ -17,14 +17,15 @@ import java.util.function.BiFunction;
  * each snapshot.
  *
  * <p>In the layout below, the number after a field's name is its size in bytes. Three fields are
- * log indexes: {@code restored-at} (where the group last started over, for example after a restore
- * from a backup), {@code last-published} (the last command that published values to subscribers
- * with {@code Effect.Builder.thenPublish}) and {@code started-at} (the command that started the
- * timer).
+ * log indexes: {@code restored-at} (normally where the group last started over, for example after a
+ * restore from a backup), {@code last-published} (the last command that published values to
+ * subscribers with {@code Effect.Builder.thenPublish}) and {@code started-at} (the command that
+ * started the timer).
  *
  * <p>Times are in milliseconds. The fields {@code elapsed} and {@code wall-clock} are the {@link
  * EntryTimestamp} of the last applied entry. The field {@code session-time} is the total time for
- * which the group has had a leader. {@link RuntimeState} and {@link Timer} describe the fields.
+ * which the log shows that the group has had a leader. {@link RuntimeState} and {@link Timer}
+ * describe the fields.
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
@@ -32,10 +33,10 @@ import java.util.function.BiFunction;
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
- * The field {@code legacy-rules} is true if the next commands in the log were accepted by a leader
- * that ran release 0.3.0 of this library, and must therefore be applied by the rules of that
- * release. Snapshots written by release 0.3.0 do not contain this field, and are read as if it were
- * true.
+ * The field {@code legacy-rules} is true if the rules of release 0.3.0 of this library are in
+ * effect at the position of the snapshot. Commands that a leader of that release accepted must be
+ * applied by these rules. Snapshots written by release 0.3.0 do not contain this field, and are
+ * read as if it were true.
  *
  * <p>The highest bit of {@code started-at} is set if the timer's deadline is an instant on the wall
  * clock. Release 0.3.0 had no such timers, and never set that bit.

@@ -318,8 +318,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Returns true if the state itself caused the failure. Returns false if the cause was a disk
-   * error or a lack of memory, in which case a later attempt may succeed.
+   * Returns true if the failure is attributed to the state itself. Returns false if the cause was a
+   * disk error or a lack of memory, in which case a later attempt may succeed.
    */
   private static boolean isCausedByState(RoundTripException failure) {
     return ExceptionCauses.of(failure).stream()

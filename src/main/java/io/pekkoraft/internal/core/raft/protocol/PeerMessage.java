@@ -15,9 +15,10 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 
 /**
- * A message from one peer (a member of a Raft group) to another. Messages may be lost, delayed,
- * duplicated or reordered. The RPCs of Figure 2 and their replies are separate one-way messages,
- * and further messages support extensions such as group formation and the repair of lost data.
+ * A message from one peer (normally a member of a Raft group) to another. Messages may be lost,
+ * delayed, duplicated or reordered. The RPCs of Figure 2 and their replies are separate one-way
+ * messages, and further messages support extensions such as group formation and the repair of lost
+ * data.
  *
  * <p>Many messages carry an <em>incarnation</em>, which identifies one life of a peer on one disk.
  * A peer that returns with an empty disk has a new incarnation, so the other peers can detect that
@@ -52,9 +53,9 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * A message with which peers bootstrap or join a group. The peers that bootstrap a group are its
-   * <em>founding members</em>. The message is sent while the sender and the receiver do not belong
-   * to the same group. Its term is always {@link Term#ZERO}.
+   * A message of group formation, in which peers bootstrap or join a group. The peers that
+   * bootstrap a group are its <em>founding members</em>. The message is sent while the sender and
+   * the receiver do not belong to the same group. Its term is always {@link Term#ZERO}.
    */
   sealed interface Formation extends PeerMessage {
     @Override
@@ -69,14 +70,14 @@ public sealed interface PeerMessage extends RaftMessage {
    *
    * @param founders the initial configuration of the group that the sender would bootstrap; {@link
    *     Configuration#NONE} if the sender is waiting to be added to an existing group. The
-   *     configuration contains the sender's incarnation, and the incarnations that the sender has
-   *     learned from the {@code DiscoverGroup} messages of other founding members
+   *     configuration contains the sender's incarnation, and normally the incarnations that the
+   *     sender has learned from the {@code DiscoverGroup} messages of other founding members
    * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code
    *     DiscoverGroup} from the receiver
-   * @param highestNumberOfDeletedGroup if a group with the same name was deleted on the sender's
-   *     node, the highest term or index that the node had stored for that group; otherwise empty.
-   *     The new group must start above this number, because terms and indexes serve as fencing
-   *     tokens
+   * @param highestNumberOfDeletedGroup if the sender is a founding member and a group with the same
+   *     name was deleted on its node, the highest term or index that the node had stored for that
+   *     group; otherwise empty. The new group must start above this number, because terms and
+   *     indexes serve as fencing tokens
    */
   record DiscoverGroup(
       PeerId from,
@@ -234,10 +235,10 @@ public sealed interface PeerMessage extends RaftMessage {
     }
 
     /**
-     * Returns true if this message is an out-of-band heartbeat, which the network may deliver ahead
-     * of earlier messages. The leader sends such a heartbeat while a large amount of entries is in
-     * flight to the follower. The heartbeat has index 0 as its previous position, which every log
-     * contains, so the follower accepts it even if it arrives before entries that were sent
+     * Returns true if this message is a heartbeat that the network may deliver ahead of earlier
+     * messages. The leader sends such a heartbeat, for example, while a large amount of entries is
+     * in flight to the follower. The heartbeat has index 0 as its previous position, which every
+     * log contains, so the follower accepts it even if it arrives before entries that were sent
      * earlier.
      */
     public boolean mayOvertake() {
@@ -269,9 +270,9 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * Asks the leader to prefer other peers as targets of a leadership transfer, because a leader's
-   * actor keeps failing on the sender's node. A leader's actor is an actor of the application that
-   * runs on a node while that node's peer is the leader. The follower repeats the message for as
-   * long as the problem persists.
+   * actor has kept failing on the sender's node. A leader's actor is an actor of the application
+   * that runs on a node while that node's peer is the leader. The follower repeats the message for
+   * as long as it regards the actor as failing.
    *
    * @param lastFailure the latest term in which such an actor has failed on the sender's node
    */
@@ -361,9 +362,9 @@ public sealed interface PeerMessage extends RaftMessage {
 
   /**
    * A follower's request for a snapshot that includes the entry at {@code index}. A follower sends
-   * this request if it has lost its own snapshot, or if its log contains commands for an old
-   * version of the state machine that the deployed code no longer implements. Installing a snapshot
-   * spares the follower from applying those commands.
+   * this request, for example, if it has lost its own snapshot. It may also send the request if its
+   * log contains commands for an old version of the state machine that the deployed code no longer
+   * implements. Installing a snapshot spares the follower from applying those commands.
    */
   record SnapshotRequest(PeerId from, Term term, LogIndex index, Incarnation incarnation)
       implements Reply {}

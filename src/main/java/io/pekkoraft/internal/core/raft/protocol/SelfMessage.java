@@ -72,8 +72,8 @@ public sealed interface SelfMessage extends RaftMessage
   record LeaderActorRecovered(String name) implements SelfMessage {}
 
   /**
-   * Tells the peer to reply to the subscribers whose polls have expired without any new values
-   * being published. A poll is a subscriber's request for the next values that the state machine's
+   * Tells the peer to reply to the subscribers whose polls are still waiting for new values to be
+   * published. A poll is a subscriber's request for the next values that the state machine's
    * commands publish.
    */
   record ExpirePolls() implements SelfMessage {}

@@ -15,9 +15,9 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * The role of a peer that requests votes in a new term. The peer remains a candidate until it wins
- * the election, another candidate wins, or the election timer expires (§5.2). The four numbered
- * sections of this class follow the four rules for candidates in Figure 2.
+ * The role of a peer that requests votes in a new term. The peer normally remains a candidate until
+ * it wins the election, another candidate wins, or the election timer expires (§5.2). The four
+ * numbered sections of this class follow the four rules for candidates in Figure 2.
  */
 final class Candidate extends Role {
   private final boolean isTransfer;

@@ -176,11 +176,11 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if the changes that a reply to the leader's {@code AppendEntries} must wait for
-   * are durable. These are the peer's term and vote, the installation of a snapshot, and the lease
-   * promise (the promise not to help elect another leader during the leader's lease). The promise
-   * must be durable because even a rejection can renew the leader's lease, and the peer must keep
-   * the promise after a restart.
+   * Returns true if the changes that every reply to the leader's {@code AppendEntries} must wait
+   * for are durable. These are the peer's term and vote, the installation of a snapshot, and the
+   * lease promise (the promise not to help elect another leader during the leader's lease). The
+   * promise must be durable because even a rejection can renew the leader's lease, and the peer
+   * must keep the promise after a restart.
    */
   private boolean isTermAndPromiseDurable() {
     return peer.persistence().isDurable(state.replyBarrier());
@@ -221,9 +221,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if this follower has heard from its leader recently, or if it is still bound by a
-   * promise to respect a leader's lease. The follower then does not help to elect another peer
-   * (thesis §4.2.3, §6.4.1).
+   * Returns true if this follower still has a leader and has heard from it recently, or if it is
+   * still bound by a promise to respect a leader's lease. The follower then normally does not help
+   * to elect another peer (thesis §4.2.3, §6.4.1).
    */
   @Override
   boolean mayHaveActiveLeader() {
@@ -232,7 +232,7 @@ final class Follower extends Role {
 
   /**
    * Starts an election immediately, without a pre-vote, because the leader is transferring its
-   * leadership to this peer (thesis §3.10).
+   * leadership to this peer (thesis §3.10). A peer that must not take over ignores the request.
    */
   private Role onTimeoutNow(TimeoutNow request) {
     // A peer that cannot apply a committed entry must not take over. The leader may be transferring
@@ -243,10 +243,10 @@ final class Follower extends Role {
   }
 
   /**
-   * Returns true if this peer has no leader and may start an election, but could not serve clients
-   * if it won, for example because its state machine's code is outdated. Such a peer would only
-   * become an {@link InterimLeader}, which replicates its log and then transfers the leadership to
-   * another peer.
+   * Returns true if this peer has no leader, has no valid promise to respect a leader's lease, and
+   * may start an election, but could not serve as the leader if it won, for example because its
+   * state machine's code is outdated. Such a peer would only become an {@link InterimLeader}, which
+   * replicates its log and then transfers the leadership to another peer.
    */
   boolean mayBeInterimLeader() {
     return leader.isEmpty() && !mayHaveActiveLeader() && mayCampaign() && !shouldCampaign();

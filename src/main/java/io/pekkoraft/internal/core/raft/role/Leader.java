@@ -123,7 +123,7 @@ final class Leader extends Role {
 
   /**
    * Appends a no-op entry and sends it to all followers in the first AppendEntries. Committing the
-   * no-op also commits all entries of earlier terms (§8).
+   * no-op also commits all earlier entries in the leader's log (§8).
    */
   @Override
   Role start() {
@@ -181,14 +181,14 @@ final class Leader extends Role {
 
   // 3. The leader sends each follower the entries from that follower's nextIndex on. A successful
   // reply advances matchIndex. After a rejection, the leader decreases nextIndex and retries
-  // (§5.3). Unlike in the paper, nextIndex advances as soon as the entries are sent (thesis
-  // §10.2.2).
+  // (§5.3). Unlike in the paper, nextIndex normally advances as soon as the entries are sent
+  // (thesis §10.2.2).
 
   /**
    * Sends the newly appended entries to the followers, and writes them to the leader's own disk at
    * the same time (thesis §10.2.1). This method handles the {@code Flush} message, which the peer
    * sends to itself when it appends an entry, for example. That message is queued behind the
-   * commands that are already in the mailbox, so these commands share one batch.
+   * commands that are already in the mailbox, so these commands normally share one batch.
    */
   @Override
   void onFlush() {
@@ -209,8 +209,8 @@ final class Leader extends Role {
   private void onAppendRejected(AppendRejected reply) {
     if (!followers.isOutdatedRound(reply.from(), reply.round())) {
       replicator.retryFromEarlierIndex(reply);
-      // Answer the pending reads, because a rejection also confirms that the follower still
-      // recognizes this leader.
+      // Check whether pending reads can be answered now, because a rejection also confirms that the
+      // follower still recognizes this leader.
       reads.answer();
     }
   }
@@ -386,8 +386,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Handles a committed entry that this leader cannot apply. Fails the pending reads and starts a
-   * leadership transfer, because another peer may be able to apply the entry.
+   * Handles a committed entry that this leader cannot apply. Fails the pending reads and tries to
+   * transfer leadership, because another peer may be able to apply the entry.
    */
   @Override
   void onApplyFailed() {

@@ -122,7 +122,7 @@ final class OtherHandlers {
       // this peer's log. A new snapshot allows those records to be deleted, unless the journal
       // retains them. It normally retains applied entries in case this peer becomes the leader and
       // another peer is missing them. Stop retaining them. A follower can afford this, because the
-      // current leader retains those entries too.
+      // current leader normally retains those entries too.
       peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     }
     peer.snapshots().renew();

@@ -70,9 +70,9 @@ record PeerInspector(
 
   /**
    * Returns the index that this peer must apply before its status reports it as caught up. If the
-   * peer is receiving a snapshot, the result is at least the snapshot's index. The reason is that a
-   * peer that lacks even a few of the snapshot's entries cannot help to commit new entries until
-   * the snapshot is installed.
+   * peer is receiving a snapshot that it still needs, the result is at least the snapshot's index.
+   * The reason is that a peer that lacks even a few of the snapshot's entries cannot help to commit
+   * new entries until the snapshot is installed.
    */
   private LogIndex catchUpTarget() {
     var ofSnapshot = incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
@@ -143,7 +143,7 @@ record PeerInspector(
     failures.addAll(features.leaderActorFailures().problems());
     // A timer is a command that the state machine has scheduled for later. When it fires, every
     // peer applies the command, which may fail. Only the leader reports such failures, because all
-    // peers would report the same ones.
+    // peers would normally report the same ones.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }

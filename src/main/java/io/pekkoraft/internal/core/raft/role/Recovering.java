@@ -329,7 +329,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   /**
    * Creates the exception that stops a peer after a failure.
    *
-   * @param child the name of the child actor or of the recovery step that has failed
+   * @param child the name of the part that has failed, such as a child actor or a recovery step
    */
   static IllegalStateException childFailure(
       String group, PeerId id, String child, Throwable cause) {

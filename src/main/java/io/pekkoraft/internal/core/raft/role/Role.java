@@ -140,9 +140,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
     if (verdict != SenderCheck.Verdict.ACCEPT) {
       // Drop the message, for example because its sender belongs to another group or has lost its
-      // disk (see SenderCheck). The verdict WITHDRAW means that the fault lies with this peer,
-      // which has lost its disk or was started with the wrong data directory (the directory with a
-      // node's stored data), and so must not campaign or lead.
+      // disk (see SenderCheck). The verdict WITHDRAW means that the fault appears to lie with this
+      // peer, which may have lost its disk or been started with the wrong data directory (the
+      // directory with a node's stored data), and so must not campaign or lead.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();
@@ -166,8 +166,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   }
 
   /**
-   * Passes a message that has passed the term check to the features and then to the handler of the
-   * current role, and returns the next role.
+   * Passes a message that {@link #onEnvelope} has accepted to the features and then to the handler
+   * of the current role, and returns the next role.
    */
   final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
     features.onPeerMessage(message);
@@ -272,8 +272,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    * Returns whether a leader may still be active, so that this peer must not help to elect another
    * one. In any role, this is true while the peer is bound by a lease that it has promised to a
    * leader (thesis §6.4.1). {@link Leader} overrides this method to always return true. {@link
-   * Follower} also returns true if it has heard from its leader within the minimum election
-   * timeout.
+   * Follower} also returns true if it still has a leader and has heard from it within the minimum
+   * election timeout.
    */
   boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();
@@ -299,8 +299,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /**
    * Wraps a handler for the expiry of the election timer as a handler of {@code CheckElectionTimer}
    * messages. The wrapped handler runs only if the timer has actually expired. If this peer has
-   * stepped down for a leadership transfer and has not heard from a new leader when the timer
-   * expires, the request for that transfer fails (see {@code TransferReply}).
+   * stepped down for a {@code TransferLeadership} request and has not heard from a new leader when
+   * the timer expires, that request fails (see {@code TransferReply}).
    */
   protected final Function<CheckElectionTimer, Behavior<RaftMessage>> ifExpired(
       Supplier<Role> handler) {
@@ -345,9 +345,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Passes the changes made since the last write to the peer's persistence actor (see {@code
-   * PeerPersistence}), which persists them through Pekko Persistence and replies with {@code
-   * Stored}. After a change, the peer sends {@code Flush} to itself instead of writing immediately,
-   * so that the changes caused by the messages already in its mailbox share one write.
+   * PeerPersistence}), unless a write is still in progress. That actor persists them through Pekko
+   * Persistence and replies with {@code Stored}. After a change, the peer sends {@code Flush} to
+   * itself instead of writing immediately, so that the changes caused by the messages already in
+   * its mailbox can share one write.
    */
   void onFlush() {
     peer.flush();

@@ -47,9 +47,9 @@ final class RoleEvents {
   }
 
   /**
-   * Publishes a final {@code RoleChanged} event for a peer that is stopping. The event reports a
-   * follower without a leader, because a stopped peer no longer leads, campaigns or follows a
-   * leader.
+   * Publishes a final {@code RoleChanged} event for a peer that is stopping, unless it would repeat
+   * the last event. The event reports a follower without a leader, because a stopped peer no longer
+   * leads, campaigns or follows a leader.
    */
   void stopped() {
     publish(RaftStatus.Role.FOLLOWER, Optional.empty());

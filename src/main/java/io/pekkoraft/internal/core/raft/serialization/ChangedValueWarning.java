@@ -68,7 +68,8 @@ final class ChangedValueWarning {
     } catch (RoundTripException e) {
       return Optional.of(e);
     } catch (Exception | LinkageError | StackOverflowError e) {
-      // Ignore a value that cannot be deserialized, because its receiver reports that failure.
+      // Ignore a value that cannot be checked. If the value cannot be deserialized, its receiver
+      // reports that failure.
       return Optional.empty();
     }
   }

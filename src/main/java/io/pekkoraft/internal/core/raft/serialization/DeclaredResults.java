@@ -43,10 +43,9 @@ final class DeclaredResults {
 
   /**
    * Returns true if {@code result} must be serialized with its declared type instead of with Pekko
-   * Serialization. That is the case if no serializer is bound to the result's class. It is also the
-   * case for an instance of a generic {@code CborSerializable} class whose type arguments the
-   * request declares, such as a {@code Page<Job>}, even if the instance is wrapped in an {@code
-   * Optional}.
+   * Serialization. That is the case if the result has no serializer. It is normally also the case
+   * for an instance of a generic {@code CborSerializable} class whose type arguments the request
+   * declares, such as a {@code Page<Job>}, even if the instance is wrapped in an {@code Optional}.
    *
    * @param request the class of the command or query
    */

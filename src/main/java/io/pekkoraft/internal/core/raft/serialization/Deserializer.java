@@ -112,7 +112,7 @@ public final class Deserializer implements Extension {
    * <p>A peer needs this variant when it replays a log entry that a leader of that version
    * accepted. While it applies the entry, the state machine may start a timer, which holds a
    * command to apply later. That command has to pass this check. A check that failed originally
-   * must fail again, or the replay would produce a different state.
+   * must fail again, or the replay could produce a different state.
    */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {
@@ -124,17 +124,17 @@ public final class Deserializer implements Extension {
   /**
    * From now on, checks every value that a {@link PekkoCommandCodec} of this actor system
    * serializes with Jackson. If the deserialized copy differs from the value, {@code listener}
-   * receives the difference. The test kit uses this method to fail a test where a real node would
-   * only log a warning.
+   * receives the difference. The test kit's simulator uses this method to fail a test where a real
+   * node would at most log a warning.
    */
   public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
     changedValues.reportAllTo(listener);
   }
 
   /**
-   * Logs a warning if {@code bytes} is deserialized as a value that differs from {@code written}.
-   * The check applies only to Jackson serializers, and only to a sample of their values; see {@link
-   * ChangedValueWarning}.
+   * Checks whether {@code bytes} is deserialized as a value that differs from {@code written}. A
+   * difference normally causes a warning in the log. The check applies only to Jackson serializers,
+   * and normally only to a sample of their values; see {@link ChangedValueWarning}.
    */
   void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
     if (JacksonSerializers.mapperOf(serializer).isPresent()) {

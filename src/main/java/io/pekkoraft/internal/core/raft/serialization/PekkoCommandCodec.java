@@ -19,8 +19,8 @@ import org.apache.pekko.serialization.Serializers;
 
 /**
  * Converts the application's objects, such as commands, results and events, to and from bytes with
- * Pekko Serialization. Each payload includes the serializer id and the manifest, so that it can be
- * decoded on another node or after a restart. Not thread-safe.
+ * Pekko Serialization. Each non-empty payload includes the serializer id and the manifest, so that
+ * it can be decoded on another node or after a restart. Not thread-safe.
  *
  * <pre>
  *   payload := serializer id (4 bytes)

@@ -11,12 +11,13 @@ import java.util.regex.Pattern;
 
 /**
  * Creates and parses the names of snapshot files. A name begins with the snapshot's log index and
- * term, so that a directory listing is sorted by index. The suffix shows the state of the file:
+ * term, so that a directory listing is sorted by index. The suffix shows whether the file has been
+ * <em>committed</em>, which here means marked as complete:
  *
  * <ul>
- *   <li>{@code INDEX-TERM-CHECKSUM.snapshot} is a committed (complete) snapshot.
- *   <li>{@code INDEX-TERM-CHECKSUM.receiving} is being received from a leader.
- *   <li>{@code INDEX-TERM.part} is being written from the peer's own state.
+ *   <li>{@code INDEX-TERM-CHECKSUM.snapshot} is a committed file.
+ *   <li>{@code INDEX-TERM-CHECKSUM.receiving} is an uncommitted file for a snapshot from a leader.
+ *   <li>{@code INDEX-TERM.part} is an uncommitted file for a snapshot of the peer's own state.
  * </ul>
  */
 final class SnapshotFileNames {
@@ -58,8 +59,8 @@ final class SnapshotFileNames {
   }
 
   /**
-   * Returns true if the file is an incomplete snapshot of the peer's own state. Writing such a
-   * snapshot cannot be resumed.
+   * Returns true if the file's name is that of an incomplete snapshot of the peer's own state.
+   * Writing such a snapshot cannot be resumed.
    */
   static boolean isWriting(Path file) {
     return name(file).endsWith(WRITING_SUFFIX);

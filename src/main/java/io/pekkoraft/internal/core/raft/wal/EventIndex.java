@@ -45,7 +45,7 @@ final class EventIndex {
     private int deletionSize;
 
     /**
-     * The highest sequence number that has been written to disk, even if that event has since been
+     * The highest sequence number that is recorded on disk, even if that event has since been
      * deleted.
      */
     private long highest;
@@ -181,8 +181,8 @@ final class EventIndex {
   }
 
   /**
-   * Returns the highest sequence number that has been written to disk for the persistence id, even
-   * if that event has since been deleted, or 0 if no event has been written.
+   * Returns the highest sequence number that is recorded on disk for the persistence id, even if
+   * that event has since been deleted, or 0 if no sequence number is recorded.
    */
   synchronized long highestSequenceNr(String persistenceId) {
     Events events = byId.get(persistenceId);

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * <p>Events may be added in any order, and sequence numbers may be missing in between. This is
  * necessary because the log removes an old file by first copying the records that are still needed
  * to the end of the log. When the log is next opened and read from start to end, these older events
- * are found after newer events.
+ * may be found after newer events.
  */
 final class EventPositions {
   private static final int MAX_RUN_LENGTH = 256;

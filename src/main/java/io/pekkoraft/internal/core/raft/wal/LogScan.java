@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads all segment files of the embedded journal's write-ahead log, checks them against the {@link
+ * Reads the segment files of the embedded journal's write-ahead log, checks them against the {@link
  * WalManifest}, and builds the {@link EventIndex}. The embedded journal is the library's Pekko
  * Persistence plugin for the local disk, and a segment is one of the files into which its log is
  * split. The scan runs whenever a journal is opened, and does not change any file.
@@ -24,11 +24,11 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>If the bytes are after the recorded end of the newest segment and no valid batch follows,
- *       they are ignored. They are either an <em>interrupted write</em> or old data, because the
+ *       they are ignored. They are normally an <em>interrupted write</em> or old data, because the
  *       log reuses the files of earlier segments.
  *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
- *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. However,
- *       if no valid segment is left, the loss counts as damage.
+ *       the log has a <em>lost end</em>, which normally means that its most recent acknowledged
+ *       writes are missing. However, if no valid segment is left, the loss counts as damage.
  *   <li>If the bytes are before the recorded end of a sealed segment (any segment except the
  *       newest), or a valid batch follows them, they are <em>damage</em>, which prevents the
  *       journal from opening. A crash cannot cause damage, because each batch is synced before the
@@ -146,9 +146,7 @@ final class LogScan {
     return manifest;
   }
 
-  /**
-   * Returns the segments that were found. The collection is empty if the directory contains no log.
-   */
+  /** Returns the segments of the log. The collection is empty if the directory contains no log. */
   WalSegments segments() {
     return segments;
   }
@@ -159,8 +157,8 @@ final class LogScan {
 
   /**
    * Returns a description of the loss if the valid data of the newest segment ends before the end
-   * that the manifest records, which means that acknowledged writes are missing. Otherwise returns
-   * empty.
+   * that the manifest records, which normally means that acknowledged writes are missing. Returns
+   * empty if there is no such loss, or if the scan has reported it as damage instead.
    */
   Optional<String> lostEnd() {
     return lostEnd;
@@ -217,7 +215,7 @@ final class LogScan {
   /**
    * Checks the segment files that are newer than the newest segment in the manifest. The log starts
    * a segment by creating its file, adding it to the manifest, and only then writing its first
-   * batch. A crash can therefore leave one unlisted segment, but only an empty one. Any other
+   * batch. A crash can therefore leave one unlisted newer segment, but only an empty one. Any other
    * unlisted newer file is reported as damage.
    */
   private void scanNewerThanManifest() throws IOException {

@@ -55,7 +55,7 @@ public final class ReadOnlyWal implements AutoCloseable {
   }
 
   /**
-   * Opens a journal directory, and scans all its segment files to index the events.
+   * Opens a journal directory, and scans the segment files of its log to index the events.
    *
    * @throws WalException.NotOpened if the directory has no journal or is in use, or if a file
    *     cannot be read
@@ -135,9 +135,9 @@ public final class ReadOnlyWal implements AutoCloseable {
   }
 
   /**
-   * Returns a description of the loss if acknowledged writes are missing from the end of the log,
-   * or empty otherwise. When a node next opens the journal, it records the loss as a new {@link
-   * #lastLoss}, and from then on this method returns empty.
+   * Returns a description of the loss if acknowledged writes were found to be missing from the end
+   * of the log. When a node next opens the journal, it records the loss as a new {@link #lastLoss},
+   * and from then on this method returns empty.
    */
   public Optional<String> lostEnd() {
     return scan.lostEnd().map("acknowledged writes at the end of the log are lost: "::concat);
@@ -145,7 +145,7 @@ public final class ReadOnlyWal implements AutoCloseable {
 
   /**
    * Returns a number that identifies the most recent loss of acknowledged writes that the journal
-   * has recorded, or 0 if it has recorded no loss. See {@link WalExtension#lastLoss}.
+   * has recorded, or 0 if no recorded loss was found. See {@link WalExtension#lastLoss}.
    */
   public long lastLoss() {
     return scan.manifest().lastLoss();

@@ -66,7 +66,8 @@ final class ReopeningWal implements AutoCloseable {
 
   /**
    * Runs an operation immediately if the WAL is open, or else once the WAL has been reopened. The
-   * returned future fails if the WAL cannot be reopened.
+   * returned future fails if the attempt to reopen the WAL fails, or if the previous attempt has
+   * failed and no new attempt is due yet.
    */
   <T> CompletableFuture<T> use(Function<Wal, CompletableFuture<T>> operation) {
     var wal = current;
@@ -115,7 +116,7 @@ final class ReopeningWal implements AutoCloseable {
     return ifOpen().map(Wal::queued).orElse(GroupCommit.Queued.NOTHING);
   }
 
-  /** Returns the open WAL, or empty if the WAL has failed and has not been reopened yet. */
+  /** Returns the WAL, or empty if the WAL has failed and has not been reopened yet. */
   Optional<Wal> ifOpen() {
     var wal = current;
     return wal.isDone() && !wal.isCompletedExceptionally()

@@ -7,9 +7,9 @@ import java.util.List;
 
 /**
  * The policy for reclaiming disk space in the embedded journal, which is the Pekko Persistence
- * journal in which a node's Raft peers store their state on the local disk. The journal is a
- * write-ahead log that is split into files called segments. All peers share these files, so a few
- * events that are never deleted could prevent the removal of many files. <em>Cleaning</em> a
+ * journal in which a node's Raft peers by default store their state on the local disk. The journal
+ * is a write-ahead log that is split into files called segments. All peers share these files, so a
+ * few events that are never deleted could prevent the removal of many files. <em>Cleaning</em> a
  * segment copies its <em>needed</em> records (mainly the events that have not been deleted) to the
  * end of the log, so that the segment's file can be removed.
  *

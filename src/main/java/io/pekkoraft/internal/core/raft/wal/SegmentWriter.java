@@ -13,9 +13,9 @@ import java.util.Objects;
 
 /**
  * Appends batches of records to the newest segment file of a write-ahead log, and syncs the file
- * after each batch. That log stores the terms, votes and Raft logs of a node's peers. {@link
- * SegmentedLog} creates a writer for each segment that it writes to. {@link BatchFormat} defines
- * the format of a batch.
+ * after each batch. By default, a node's peers store their terms, votes and Raft logs in that log.
+ * {@link SegmentedLog} creates a writer for each segment that it writes to. {@link BatchFormat}
+ * defines the format of a batch.
  */
 final class SegmentWriter implements AutoCloseable {
   /**
@@ -80,10 +80,10 @@ final class SegmentWriter implements AutoCloseable {
 
   /**
    * Checks that the segment's path still refers to the file that this writer has open. Without this
-   * check, a deleted file would go unnoticed: writes to a deleted file succeed, but are lost when
+   * check, a deleted file could go unnoticed: writes to a deleted file succeed, but are lost when
    * the file is closed.
    *
-   * @throws IOException if the file has been deleted, moved or replaced
+   * @throws IOException if the check finds that the file has been deleted, moved or replaced
    */
   void requireFile() throws IOException {
     if (Files.notExists(segment.file()) || !Objects.equals(fileKey, fileKey(segment.file()))) {
@@ -130,7 +130,7 @@ final class SegmentWriter implements AutoCloseable {
    * end of the file system block in which the batch ends, unless the file ends earlier. The padding
    * avoids partial writes of a block. Before the operating system overwrites only part of a block
    * that is not cached, it reads that block from disk. This read would delay most writes to a file
-   * that is reused from an earlier segment (see {@link SegmentFiles}).
+   * that is reused from an earlier segment (see {@link SegmentFiles}) and is no longer cached.
    */
   private long paddedEnd() {
     long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;

@@ -153,8 +153,8 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Returns true if the log's files occupy more than {@code 2 * neededBytes + 11 * segmentBytes},
-   * where {@code neededBytes} is the size of all needed records. Repeated calls of {@link
-   * #startSegment} reclaim the excess space.
+   * where {@code neededBytes} is the size of all needed records, and each file counts as at least
+   * {@code segmentBytes}. Repeated calls of {@link #startSegment} reclaim the excess space.
    *
    * <p>The factor 2 is the size that {@link SegmentCleaning} aims for. Above that size, some
    * segment is less than half full of needed records, so copying those records frees more bytes
@@ -184,9 +184,9 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Starts a segment in a newly created file, and ensures that all existing files are deleted
-   * instead of reused once they contain no needed records. This is necessary to erase deleted
-   * events, because a reused file keeps part of its old content.
+   * Starts a segment in a newly created file. While this log stays open, the files that already
+   * existed are deleted instead of reused once they contain no needed records. This is necessary to
+   * erase deleted events, because a reused file keeps part of its old content.
    */
   synchronized void retireFiles() throws IOException {
     files.retireAll();
@@ -278,8 +278,8 @@ final class SegmentedLog implements AutoCloseable {
    * Records the current end of the log in the manifest, so that the loss of any write up to this
    * point can be detected when the log is next opened. Does nothing if the log is closed.
    *
-   * @throws IOException if the manifest cannot be written, or if the file of the newest segment has
-   *     been deleted, moved or replaced
+   * @throws IOException if the manifest cannot be written, or if this method finds that the file of
+   *     the newest segment has been deleted, moved or replaced
    */
   synchronized void recordEnd() throws IOException {
     if (newest != null) {

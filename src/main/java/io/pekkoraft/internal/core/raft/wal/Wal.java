@@ -288,17 +288,18 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Returns a number that identifies the most recent loss of acknowledged writes from the end of
-   * the log, or 0 if no loss has been detected. See {@link WalExtension#lastLoss}.
+   * Returns a number that identifies the most recently detected loss of acknowledged writes from
+   * the end of the log, or 0 if no loss has been detected. See {@link WalExtension#lastLoss}.
    */
   long lastLoss() {
     return log.manifest().lastLoss();
   }
 
   /**
-   * Returns true if acknowledged writes have been lost from the end of the log and no operator has
-   * accepted that loss yet. Until the loss is accepted, the recovery of persistent actors fails.
-   * Raft peers are exempt, because they check {@link #lastLoss} themselves.
+   * Returns true if the journal has detected a loss of acknowledged writes from the end of the log
+   * and no operator has accepted that loss yet. Until the loss is accepted, the recovery of
+   * persistent actors fails. Raft peers are exempt, because they check {@link #lastLoss}
+   * themselves.
    */
   boolean hasUnacceptedLoss() {
     return log.manifest().acceptedLoss() != lastLoss();

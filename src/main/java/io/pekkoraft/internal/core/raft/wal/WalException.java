@@ -42,8 +42,8 @@ public abstract sealed class WalException extends RuntimeException {
 
   /**
    * The journal has failed during this write or an earlier operation, for example because the disk
-   * is full. It is unknown whether the failed write is on disk. The journal accepts no writes until
-   * it has been reopened.
+   * is full. It is unknown whether the failed write is on disk. The journal then normally accepts
+   * no writes until it has been reopened.
    */
   public static final class Failed extends WalException {
     private static final long serialVersionUID = 1L;

@@ -116,7 +116,7 @@ public final class WalExtension implements Extension {
 
   /**
    * Schedules the periodic calls of {@link Wal#maintain}. They run on a dedicated thread, so that
-   * long replays and busy dispatchers cannot delay them.
+   * long replays and busy dispatchers normally do not delay them.
    */
   private static void startMaintenance(ExtendedActorSystem system, ReopeningWal wal) {
     var executor =
@@ -188,8 +188,8 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Returns true if the persistence id has at least one stored event that has not been deleted.
-   * Blocks and throws in the same cases as {@link #hasEverStored}.
+   * Like {@link #hasEverStored}, but returns false if all events of the persistence id have been
+   * deleted. Blocks and throws in the same cases as that method.
    */
   public static boolean hasEvents(ClassicActorSystemProvider system, String persistenceId) {
     open(system);
@@ -211,9 +211,9 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Returns true if the journal has lost acknowledged writes (see {@link #lastLoss}) and {@link
-   * #acceptLoss} has not been called since. May block while the WAL is being reopened after a
-   * failure.
+   * Returns true if the journal has detected a loss of acknowledged writes (see {@link #lastLoss})
+   * and {@link #acceptLoss} has not been called since. May block while the WAL is being reopened
+   * after a failure.
    */
   public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
     return lastLoss(system) != 0
@@ -238,7 +238,8 @@ public final class WalExtension implements Extension {
    * that are still needed (mainly events that have not been deleted) in a corrupt segment are
    * readable, the scan repairs the log by copying these records and removing the segment.
    *
-   * @param onRepaired receives a description of each corruption that has been repaired
+   * @param onRepaired receives a description of the corruption in each segment that the scan has
+   *     removed
    */
   public static Optional<FileScan> scrub(
       ClassicActorSystemProvider system, Consumer<String> onRepaired) {

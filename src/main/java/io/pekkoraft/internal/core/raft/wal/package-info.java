@@ -5,8 +5,8 @@
  *
  * <p>Each actor system has one write-ahead log (WAL), to which the plugin appends the events of all
  * its persistent actors. The log is split into segment files. Writes that are waiting at the same
- * time are written as one batch, with one sync (group commit). A write is acknowledged once it is
- * on disk. Missing or corrupt events are reported as errors.
+ * time are normally written as one batch, with one sync (group commit). A write is acknowledged
+ * once it is on disk. Missing or corrupt events are reported as errors.
  *
  * <p>This package implements no part of the Raft algorithm. Here, "log" means the write-ahead log,
  * not a Raft log.

@@ -20,7 +20,7 @@ import org.apache.pekko.actor.Address;
  * Combines the heartbeats of many Raft groups, and the replies to such heartbeats, into one message
  * for each destination node.
  *
- * <p>Without coalescing, a node that leads 1,000 idle groups would send 1,000 separate messages to
+ * <p>Without coalescing, a node that leads 1,000 idle groups could send 1,000 separate messages to
  * a follower's node in each heartbeat interval. {@code RaftNode} therefore passes heartbeats to
  * this class, which collects them for a short time or until the combined message is full.
  * Thread-safe.

@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * NodeLiveness}. A node answers a ping with a pong. Each pong carries the answering node's uid,
  * which changes when that node restarts.
  *
- * <p>Along with the pings, the detector sends announcements of the peers (Raft group members) that
- * run on this node, so that other nodes can learn the address of these peers. Thread-safe.
+ * <p>Along with the pings, the detector can {@linkplain #announce announce} peers (Raft group
+ * members) that run on this node, so that other nodes can learn the address of these peers.
+ * Thread-safe.
  */
 public final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);

@@ -16,10 +16,10 @@ import org.apache.pekko.actor.Address;
  * holds the state and the rules of {@link NodeFailureDetector}. It performs no I/O, and its methods
  * return the events that the detector must pass to its listeners.
  *
- * <p>A node is reachable while its latest pong is recent enough, unless it has since announced its
- * shutdown or exited. The age of a pong is measured from the time at which the ping was sent, so
- * that a pong that was delayed for a long time does not make a node count as reachable. Each pong
- * carries the node's uid, which changes when the node restarts.
+ * <p>A node is reachable while its latest accepted pong is recent enough, unless it has since
+ * announced its shutdown or been reported as exited. The age of a pong is measured from the time at
+ * which the ping was sent, so that a pong that was delayed for a long time does not make a node
+ * count as reachable. Each pong carries the node's uid, which changes when the node restarts.
  *
  * <p>All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
@@ -93,7 +93,7 @@ final class NodeLiveness {
     lastPongs.put(node, lastPong);
     lastUids.put(node, uid);
     // The transport infers the exit of a process from refused and closed connections. If it has
-    // reported this process as exited, the pong disproves that report.
+    // reported this process as exited, the pong overrides that report.
     endedUids.remove(node, uid);
     if (previous == null) {
       return List.of(new NodeEvent.Reachable(node, uid));
@@ -105,7 +105,7 @@ final class NodeLiveness {
 
   /**
    * Records that a node has announced its shutdown, and returns the resulting events. Further pongs
-   * from the node are ignored until it has restarted with a new uid.
+   * from the node do not make it reachable until it has restarted with a new uid.
    */
   List<NodeEvent> onLeaving(Address node, long uid) {
     leavingUids.put(node, uid);

@@ -167,10 +167,10 @@ final class InboundMessageHandler {
 
   /**
    * Returns true if the node of a discovered member may send this message. Such a node is known
-   * only because another node of its group has reported it. Its client requests must therefore be
-   * for that group, and the only service that it may call is {@link PeerDiscovery}, for that group.
-   * All other kinds of message pass this check. Messages between peers are validated by {@link
-   * #accepts} instead.
+   * only because another node of its group has reported it. To pass this check, a client request
+   * must therefore be for that group, and a message to a service must be a request to {@link
+   * PeerDiscovery} about that group. All other kinds of message pass this check. Messages between
+   * peers are validated by {@link #accepts} instead.
    */
   private boolean concernsOwnGroup(Address node, NodeMessage message) {
     if (message instanceof ClientRequest request) {
@@ -261,8 +261,9 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Returns true if the message's group is known on this node, and the message comes from the node
-   * on which the sending peer is known to run. Otherwise this method counts the message as dropped.
+   * Returns true if the message's group is known on this node, the enclosed Raft message names the
+   * same sending peer as the delivery, and the message comes from the node on which that peer is
+   * known to run. Otherwise this method counts the message as dropped.
    */
   private boolean accepts(Address from, PeerDelivery delivery) {
     if (!peerAddresses.hasLocator(delivery.group())) {

@@ -134,7 +134,7 @@ final class PeerDiscovery implements NodeService {
   private void record(String group, Address asked, Members reply) {
     var ownId = localPeers.get().groupIdOf(group);
     if (!ownId.equals(GroupId.NONE) && ownId.value() != reply.groupId()) {
-      return; // The reply is about a different group that has the same name.
+      return; // The reply has no group id, or the id of a different group with the same name.
     }
     var members = new TreeMap<PeerId, Address>();
     for (var member : reply.members()) {

@@ -66,8 +66,8 @@ import scala.concurrent.ExecutionContextExecutor;
  *
  * <p>The extension carries three kinds of traffic: Raft messages between peers ({@link #send}),
  * client requests to a peer ({@link #ask}), and requests or one-way messages to a named service of
- * another node ({@link #call}, {@link #tell}). A {@link PeerLocator} for each group provides the
- * addresses of the peers.
+ * another node ({@link #call}, {@link #tell}). A {@link PeerLocator} for each group normally
+ * provides the addresses of the peers.
  *
  * <p>The first call of {@link #get} starts the extension. It requires Pekko's remoting: add {@code
  * include "pekko-raft-node"} to the application's configuration to enable remoting with suitable
@@ -298,10 +298,10 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Fails the requests in flight to a node that has become unreachable, and replaces the connection
-   * to it. A node that has announced its shutdown also counts as unreachable, but may still answer
-   * the requests that it has received. The requests to such a node therefore fail only after the
-   * shutdown timeout.
+   * Fails the requests in flight to a node that has become unreachable, and normally replaces the
+   * connection to it. A node that has announced its shutdown also counts as unreachable, but may
+   * still answer the requests that it has received. After such an announcement, this method
+   * therefore delays failing the requests by the shutdown timeout.
    */
   private void onNodeEvent(NodeEvent event) {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
@@ -392,8 +392,9 @@ public final class RaftNode implements Extension {
 
   /**
    * Returns true if the group's locator reports that a separate health check decides whether this
-   * node is ready while the group's quorum is unreachable. The node's other health checks then
-   * ignore a peer of the group that cannot reach a quorum. See {@link PeerLocator#checksQuorums}.
+   * node is ready while the group's quorum is unreachable. The node's other health checks then do
+   * not fail merely because a peer of the group cannot reach a quorum. See {@link
+   * PeerLocator#checksQuorums}.
    */
   public boolean locatorChecksQuorum(String group) {
     return peerAddresses.checksQuorum(group);
@@ -459,15 +460,15 @@ public final class RaftNode implements Extension {
    * Sends a client request to a peer on another node.
    *
    * <p>Each group has an id, which is chosen when the group is bootstrapped and distinguishes it
-   * from other groups with the same name. If a peer on this node has joined the group, the request
-   * carries the group's id, so that a peer of a different group with the same name rejects the
-   * request. Such a peer still answers {@code Explain}, the request for a peer's diagnostics, so
-   * that operators can find the misconfiguration.
+   * from other groups with the same name. If a running peer on this node has joined the group, the
+   * request normally carries the group's id, so that a peer of a different group with the same name
+   * rejects the request. Such a peer still answers {@code Explain}, the request for a peer's
+   * diagnostics, so that operators can find the misconfiguration.
    *
-   * <p>If the other node cannot be reached or restarts in the meantime, the future completes
-   * without waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a {@code
-   * StatusReply}, so the future then completes with an error reply. The replies to other messages
-   * cannot carry an error, so for those messages the future fails.
+   * <p>If the other node cannot be reached or restarts in the meantime, the future normally
+   * completes without waiting for the timeout. A subtype of {@code ClientMessage.Request} expects a
+   * {@code StatusReply}, so the future then completes with an error reply. The replies to other
+   * messages cannot carry an error, so for those messages the future fails.
    *
    * @param request the request. Its {@code replyTo} is ignored, because the reply completes the
    *     returned future
@@ -507,8 +508,8 @@ public final class RaftNode implements Extension {
    * Sends a request to a {@link NodeService} of another node that may send its reply in several
    * parts. The last part completes the returned future.
    *
-   * @param earlierParts receives each part before the last; null if the service does not reply in
-   *     parts
+   * @param earlierParts receives the parts before the last; may be null if the service does not
+   *     reply in parts
    */
   @SuppressWarnings("unchecked") // A service replies with this type.
   public CompletableFuture<StatusReply<byte[]>> call(
@@ -563,8 +564,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Returns true if this node started pinging so recently that the other nodes may not have had
-   * time to answer. In this period, an unreachable node is no evidence of a failure.
+   * Returns true if this node started, or sent its first ping, so recently that the other nodes may
+   * not have had time to answer. In this period, an unreachable node is no evidence of a failure.
    */
   public boolean hasJustStarted() {
     return nodeFailureDetector.hasJustStarted();

@@ -17,14 +17,14 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * A request-reply service between nodes, with one request type and one reply type. Each node
  * creates an instance with the same name. That instance both answers the requests of other nodes
- * and sends requests to them. For example, {@code RemovalGuard} uses such a service to ask each
- * node which sharded entity types it runs.
+ * and sends requests to them. For example, {@code RemovalGuard} uses such a service to find out
+ * which sharded entity types the nodes run.
  *
- * <p>Requests and replies are serialized as CBOR. They carry the sender's logical clock, so that
- * the event store (the library's replicated Pekko Persistence journal) orders the receiver's later
- * writes after all writes that the sender knew of (see {@link ClockedCalls}). If the reply type is
- * {@code byte[]}, the reply is bulk data: it is sent unencoded, and the logical clock is not
- * exchanged.
+ * <p>Requests and replies are serialized as CBOR. Requests and successful replies carry the
+ * sender's logical clock, so that the event store (the library's replicated Pekko Persistence
+ * journal) orders the receiver's later writes after all writes that the sender knew of (see {@link
+ * ClockedCalls}). If the reply type is {@code byte[]}, the reply is bulk data: it is sent
+ * unencoded, and the logical clock is not exchanged.
  *
  * <p>This class is meant for administrative requests. It starts its own timer for the timeout of
  * each call, which would be too expensive for writes to the event store. Thread-safe.

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * Requests must keep their order when the route changes. In the draining state, new requests are
  * therefore queued until a ping (the <em>barrier ping</em>) has followed the earlier requests
  * through the relay and has been answered. The other changes of path happen only when the node is
- * unreachable, and the requests that were in flight when it became unreachable have already failed.
+ * unreachable, and the requests that were in flight when it became unreachable have normally failed
+ * by then.
  *
  * <p>In the diagram, "unreachable" means that the node has been unreachable for {@link
  * #PINGS_TO_DECIDE} ping intervals in a row. The route is then called <em>broken</em>. This class
@@ -41,8 +42,8 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeRoute {
   /**
-   * The number of consecutive ping intervals that decide a change of route. A route counts as
-   * <em>broken</em> after the node has been unreachable for this many intervals. A direct link
+   * The number of consecutive ping intervals that decide a change of route. A route normally counts
+   * as <em>broken</em> after the node has been unreachable for this many intervals. A direct link
    * counts as working again after it has answered in this many intervals.
    */
   static final int PINGS_TO_DECIDE = 3;
@@ -70,8 +71,8 @@ final class NodeRoute {
   private int directPongs;
 
   /**
-   * The barrier ping, or null if the route is not draining. A pong for the barrier ping or a later
-   * ping shows that no relayed request is still in transit.
+   * The barrier ping, or null if the route is not draining. A relayed pong for the barrier ping or
+   * a later ping shows that no relayed request is still in transit.
    *
    * <p>This holds only if the pings cannot overtake requests. The transport treats a message of
    * size 0 as urgent and lets it overtake others (see {@link NodeTransport#send}). While the route
@@ -85,9 +86,9 @@ final class NodeRoute {
    */
   private final Deque<Runnable> held = new ArrayDeque<>();
 
-  // Counts the requests that are being passed to the transport, so that the barrier ping cannot get
-  // ahead of them. Requests are sent outside the lock, because a request can fail during the call
-  // to the transport, and its callbacks then run on the sending thread.
+  // Counts the relayed requests that are being passed to the transport, so that the barrier ping
+  // cannot get ahead of them. Requests are sent outside the lock, because a request can fail during
+  // the call to the transport, and its callbacks then run on the sending thread.
   private final AtomicInteger requestsBeingSent = new AtomicInteger();
   private final AtomicBoolean isReleasing = new AtomicBoolean();
 
@@ -150,8 +151,8 @@ final class NodeRoute {
   /**
    * Sends a ping over the direct link. If the route is broken (see {@link #PINGS_TO_DECIDE}), this
    * method gives up the current relay, if any, and also sends the ping through the next candidate
-   * for a relay. If the route is not broken and has a relay, the ping is also sent through that
-   * relay.
+   * for a relay, if there is one. If the route is not broken and has a relay, the ping is also sent
+   * through that relay.
    *
    * @param candidates supplies the possible relays, which are the nodes that this node reaches
    *     directly
@@ -218,7 +219,7 @@ final class NodeRoute {
    * Records a pong that arrived through the node {@code via}. If the route is direct and broken
    * (see {@link #PINGS_TO_DECIDE}), that node becomes the relay. If the pong came through the relay
    * and answers the barrier ping or a later ping, the route becomes direct again. Returns true if
-   * the pong came through the route's relay, and therefore proves that the node is reachable.
+   * the pong came through the route's relay, and can therefore prove that the node is reachable.
    */
   boolean onRelayedPong(Address via, Pong pong) {
     var isOnRoute = offerRelay(via);

@@ -12,8 +12,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * A transport that wraps another transport and routes messages around broken links. For example, if
- * node A cannot reach node B but both can reach node C, then C relays the messages between A and B.
- * The Raft groups on A and B continue to work as if the link were intact.
+ * node A cannot reach node B but both can reach node C, then C can relay the messages between A and
+ * B. The Raft groups on A and B can then continue to work despite the broken link.
  *
  * <p>The failure detector's pings drive the routing. Each node that this node pings has a {@link
  * NodeRoute}, which selects the direct link or a relay. Only nodes with a route are used as relays,
@@ -163,9 +163,9 @@ public final class RelayingTransport implements NodeTransport {
      *
      * <p>No pong is sent while this node's direct link to the sender seems broken but is still in
      * use. In that state, the route to the sender is direct and has had no recent pong, but the
-     * failure detector still reports the sender as reachable. An answer would make the sender send
+     * failure detector still reports the sender as reachable. An answer could make the sender send
      * its requests through the relay, while this node would still send its replies over the direct
-     * link, where they would be lost.
+     * link, where they could be lost.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());

@@ -56,8 +56,8 @@ import org.jspecify.annotations.Nullable;
  * OutboundRequests} and {@link InboundRequests} use this format.
  *
  * <p>A message consists of a type name followed by CBOR. The type name is independent of the Java
- * class name. The application's commands, queries and results inside a message are written with
- * Pekko Serialization.
+ * class name. The application's commands, queries and results inside a message are normally written
+ * with Pekko Serialization.
  *
  * <p>Two kinds of reply are not encoded, and have a single marker byte instead of a type name: bulk
  * data, such as a piece of a file, and the earlier parts of a reply that a {@link NodeService}
@@ -380,8 +380,8 @@ public final class ClientMessageFormat {
 
     /**
      * The name of the Jackson attribute that holds the class of the command or query whose result
-     * is being serialized. That class declares the type of the result. The attribute is null for
-     * other messages.
+     * is being serialized in a {@link Result} or a {@link ResultWithIndex}. That class declares the
+     * type of the result. The attribute is null for other messages.
      */
     static final String REQUEST_TYPE = "requestType";
 

@@ -214,12 +214,14 @@ public final class InboundRequests {
   /**
    * Deserializes a client request and passes it to the local peer to which it is addressed. The
    * request is rejected if its group id shows that it is meant for a different group with the same
-   * name. It is also rejected if the local peer is a leftover of a group that has already been
-   * deleted on the requesting node.
+   * name. It is also rejected if its {@code deletedGroupId} shows that the local peer is a leftover
+   * of a group that has already been deleted on the requesting node.
    *
    * @param onRequestType receives the class of the command or query before this method returns, if
    *     the request is passed to the peer
-   * @return the future reply, or empty if the peer does not run on this node
+   * @return the future reply, which is an error if the request is rejected. The result is empty if
+   *     the request is not rejected, but the peer does not run on this node or is about to be
+   *     stopped
    */
   private Optional<? extends CompletionStage<?>> askPeer(
       ClientRequest clientRequest, Consumer<@Nullable Class<?>> onRequestType) {
@@ -413,8 +415,9 @@ public final class InboundRequests {
     private final Deque<Long> retiredUids = new ArrayDeque<>();
 
     /**
-     * Records a request, and returns true if it is new. Returns false if the request has arrived
-     * before, has a retired uid, or is too old to be checked.
+     * Records a request, and returns true if it counts as new. Returns false if the request is
+     * known to have arrived before, has one of the remembered retired uids, or is too old to be
+     * checked.
      */
     boolean recordIfNew(RequestId id) {
       var uid = id.requesterUid();

@@ -58,8 +58,8 @@ public final class LocalExchange {
 
   /**
    * Passes a request to {@code peer}. If the request is a read, its query is replaced by a copy,
-   * unless the query has one of the library's own types. If a query that must be copied cannot be
-   * serialized or is too large, the request is answered with an error instead.
+   * unless the query is known to survive serialization unchanged. If a query that must be copied
+   * cannot be serialized or is too large, the request is answered with an error instead.
    */
   public void send(ClientMessage request, Consumer<ClientMessage> peer) {
     requestType = ClientMessageFormat.applicationTypeOf(request);
@@ -111,9 +111,9 @@ public final class LocalExchange {
   }
 
   /**
-   * Returns the reply with its result replaced by a copy, unless the result is known to survive
-   * serialization unchanged. If a result that must be copied cannot be serialized or is too large,
-   * this method returns a {@link ResultLost} error instead.
+   * Returns the reply with the result of the command or query replaced by a copy, unless the result
+   * is known to survive serialization unchanged. If a result that must be copied cannot be
+   * serialized or is too large, this method returns a {@link ResultLost} error instead.
    */
   // The casts are safe, because the reply and its copy are both a StatusReply.
   @SuppressWarnings("unchecked")

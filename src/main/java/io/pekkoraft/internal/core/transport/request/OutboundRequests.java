@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
  * futures with a reply or an error. {@link InboundRequests} is the receiving side.
  *
  * <p>If a request expects a {@link StatusReply}, the type of an error shows whether the request may
- * have taken effect. For example, such a request fails with {@link NotLeader} if there is no
- * connection to the node, and with {@link Overloaded} if the send queue is full. In both cases the
- * request was not sent, and is safe to retry. If the node becomes unreachable after such a request
- * was sent, the request fails with {@link OutcomeUnknown}. The number of requests in flight is
- * limited. Thread-safe.
+ * have taken effect. For example, such a request fails with {@link NotLeader} if the transport
+ * rejects it because there is no connection, and with {@link Overloaded} if the send queue is full.
+ * In both cases the request was not sent, and is safe to retry. If the node becomes unreachable
+ * after such a request was sent, the request normally fails with {@link OutcomeUnknown}. The number
+ * of requests in flight is limited. Thread-safe.
  */
 public final class OutboundRequests {
   private final Scheduler scheduler;
@@ -55,8 +55,8 @@ public final class OutboundRequests {
    * A request that has been sent and is waiting for its reply.
    *
    * @param expectsStatus whether the requester expects a {@link StatusReply}
-   * @param earlierParts receives each part of the reply before the last; null unless the reply may
-   *     arrive in parts
+   * @param earlierParts receives the parts of the reply before the last; may be null if the reply
+   *     does not arrive in parts
    */
   private record SentRequest(
       Address node,
@@ -117,11 +117,11 @@ public final class OutboundRequests {
   /**
    * Sends a client request to a peer on another node.
    *
-   * @param groupId the id that the receiving group must have, or {@code GroupId.NONE} to accept any
-   *     id. The id distinguishes groups that have had the same name; see {@link ClientRequest}
+   * @param groupId the id that the receiving group is expected to have, or {@code GroupId.NONE} to
+   *     accept any id. The id distinguishes groups that have had the same name; see {@link
+   *     ClientRequest}
    * @param deletedGroupId the id of an earlier group with the same name, which this node has
-   *     deleted and which therefore must not answer, or {@code GroupId.NONE} if there is no such
-   *     group
+   *     deleted and which therefore must not answer, or {@code GroupId.NONE} to exclude no group
    * @return the reply or an error status. The future fails with a {@link TimeoutException} if no
    *     reply arrives in time
    */
@@ -161,8 +161,8 @@ public final class OutboundRequests {
   /**
    * Sends a request to a {@link NodeService} of another node.
    *
-   * @param earlierParts receives each part of the reply before the last; null unless the service
-   *     replies in parts
+   * @param earlierParts receives the parts of the reply before the last; may be null if the service
+   *     does not reply in parts
    * @return the reply or an error status. The future fails with a {@link TimeoutException} if no
    *     reply arrives in time
    */

@@ -16,7 +16,7 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
  *
  * <p>Each group has one stream for its snapshot chunks and one for its log replication and other
  * Raft messages. Requests, replies, {@linkplain #BULK_REPLIES bulk replies} and control messages
- * each have one stream for the whole connection. Control messages include pings, and those
+ * each have one stream for the whole connection. Control messages include most pings, and those
  * heartbeats that {@linkplain AppendEntries#mayOvertake may overtake} the earlier messages of their
  * group.
  *

@@ -55,8 +55,8 @@ final class OutboundConnection {
   }
 
   /**
-   * Returns true if there is a connection and its queue has room for a message of the given stream.
-   * A stream is a sequence of messages that keep their order within the connection, such as the log
+   * Returns true if there is a connection and its queue accepts a message of the given stream. A
+   * stream is a sequence of messages that keep their order within the connection, such as the log
    * replication of one Raft group. If there is no connection, this method returns false, and may
    * start a connection attempt.
    *
@@ -78,8 +78,7 @@ final class OutboundConnection {
 
   /**
    * Queues a frame for sending, and takes ownership of its buffer. Call this method only after
-   * {@link #isReady} has returned true. If the connection has closed in the meantime, the frame is
-   * dropped.
+   * {@link #isReady} has returned true. If there is no longer a connection, the frame is dropped.
    */
   void send(MessageStream stream, boolean isUrgent, ByteBuf frame) {
     lastSentAt = nanoTime.getAsLong();
@@ -171,7 +170,8 @@ final class OutboundConnection {
 
   /**
    * Allows the next connection attempt to start immediately. The transport calls this method when
-   * it answers a ping from the other node, because the ping shows that the node is running.
+   * it answers a ping that came directly from the other node, because the ping shows that the node
+   * is running.
    */
   synchronized void skipBackoff() {
     nextConnectAt = nanoTime.getAsLong();

@@ -7,8 +7,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Detects from the state of the TCP connections that the process of another node has exited. {@link
- * TcpTransport} reports this to the {@code NodeFailureDetector}, which then does not have to wait
- * for its pings to time out.
+ * TcpTransport} reports the exit, so that the {@code NodeFailureDetector} normally does not have to
+ * wait for its pings to time out.
  *
  * <p>Two conditions must hold: the other node refuses new connections, and all its connections to
  * this node have closed. Either condition alone could be caused by a firewall or a proxy. Once both

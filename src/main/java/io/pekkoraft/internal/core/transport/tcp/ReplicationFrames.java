@@ -20,9 +20,9 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Writes and reads the frame content of {@link AppendEntries} and {@link AppendAccepted} messages
- * for the TCP transport. These are the most frequent messages, so {@link FrameFormat} has them
- * written directly into the frame's buffer instead of using the general serializer. The format that
- * belongs to a frame type never changes; a new format requires a new frame type.
+ * for the TCP transport. These are the most frequent messages, so {@link FrameFormat} normally has
+ * them written directly into the frame's buffer instead of using the general serializer. The format
+ * that belongs to a frame type never changes; a new format requires a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;

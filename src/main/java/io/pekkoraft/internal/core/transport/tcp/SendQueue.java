@@ -68,11 +68,12 @@ final class SendQueue {
   }
 
   /**
-   * Returns true if the queue has room for a frame of the given stream. The receiver of a
-   * {@linkplain MessageStream#isContiguous contiguous} stream cannot use data that follows a
-   * dropped frame. If a non-urgent frame of such a stream is rejected while earlier frames of the
-   * stream are waiting, the following non-urgent frames are therefore also rejected until the
-   * waiting frames have been sent.
+   * Returns true if the queue accepts a frame of the given stream. The queue accepts a frame if it
+   * has room, with one exception. The receiver of a {@linkplain MessageStream#isContiguous
+   * contiguous} stream cannot use data that follows a dropped frame. If a non-urgent frame of such
+   * a stream is rejected while earlier non-urgent frames of the stream are waiting, the following
+   * non-urgent frames are therefore also rejected until the stream's backlog of waiting frames is
+   * empty.
    */
   synchronized boolean admit(MessageStream stream, boolean isUrgent) {
     var backlog = backlogs.get(stream);

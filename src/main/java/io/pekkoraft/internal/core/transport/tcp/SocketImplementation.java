@@ -75,9 +75,9 @@ record SocketImplementation(
   }
 
   /**
-   * Returns true if the epoll module is present, matches the Netty version, and works on this
-   * system. The version is checked because another library may have added the epoll module of 4.1
-   * to an application that uses Netty 4.2, or the reverse.
+   * Returns true if the epoll module is present, matches the Netty version (4.1 or 4.2), and works
+   * on this system. The version is checked because another library may have added the epoll module
+   * of 4.1 to an application that uses Netty 4.2, or the reverse.
    */
   private static boolean hasEpoll() {
     return hasClass("io.netty.channel.epoll.Epoll")
@@ -117,11 +117,12 @@ record SocketImplementation(
   }
 
   /**
-   * Creates a Netty 4.2 event loop that returns to network I/O after running tasks for {@link
-   * #MAX_TASK_MILLIS}. By default, such a loop runs tasks for up to 1 s before it reads from the
-   * network. This library can run the actors of its Raft peers as tasks on these loops, so busy
-   * actors would delay heartbeats beyond the election timeout. The constructor that is called here
-   * is the only way to lower that time without affecting the application's own event loops.
+   * Creates a Netty 4.2 event loop that normally returns to network I/O after running tasks for
+   * about {@link #MAX_TASK_MILLIS}. By default, such a loop runs tasks for up to 1 s before it
+   * reads from the network. This library can run the actors of its Raft peers as tasks on these
+   * loops, so busy actors would delay heartbeats beyond the election timeout. The constructor that
+   * is called here is the only way to lower that time without affecting the application's own event
+   * loops.
    */
   private EventLoop newLoopOf42(Executor thread) throws ReflectiveOperationException {
     var handler = channelClass(isEpoll() ? "epoll.EpollIoHandler" : "nio.NioIoHandler");

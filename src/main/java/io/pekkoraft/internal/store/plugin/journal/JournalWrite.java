@@ -177,8 +177,8 @@ final class JournalWrite {
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
         // Otherwise the write is large (Workload.LARGE_WRITE), so complete it on the plugin's
-        // executor. Each event has its own reply. Sending many replies would block the completing
-        // thread, which also runs Raft peers.
+        // executor. Each event has its own reply. Sending many replies could block the completing
+        // thread, which may also run Raft peers.
       } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }
@@ -188,7 +188,7 @@ final class JournalWrite {
   }
 
   /**
-   * Handles the outcome of appending a range of writes. If the store has rejected the range as too
+   * Handles the outcome of appending a range of writes. If the range has been rejected as too
    * large, the request had no effect, so the range is halved and sent again. A single atomic write
    * is never divided, and is rejected if it is too large.
    */

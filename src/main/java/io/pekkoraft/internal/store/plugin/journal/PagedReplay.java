@@ -27,9 +27,9 @@ record PagedReplay(
   }
 
   /**
-   * Delivers the first page, unless the whole entity was deleted after the snapshot from which the
-   * replay starts. That snapshot was loaded by an earlier request, and recovering from it would
-   * bring back the deleted state.
+   * Delivers the first page, unless the page shows that the whole entity was deleted after the
+   * snapshot from which the replay starts. That snapshot was loaded by an earlier request, and
+   * recovering from it would bring back the deleted state.
    */
   private CompletionStage<Void> begin(Replay range, EventPage page) {
     var snapshot = range.fromSequenceNr() - 1;

@@ -88,10 +88,11 @@ final class ReplicatedJournal extends DirectJournal {
                         highest -> {
                           if (toSequenceNr < Long.MAX_VALUE) {
                             // Fail the deletion if the stored events do not reach toSequenceNr
-                            // (apart from the gaps recorded in SequenceGaps), for example because a
-                            // restore from a backup has lost the latest events. The snapshot that
-                            // replaces the events to be deleted may have been lost too, and the
-                            // actor then needs the remaining events to recover.
+                            // (apart from the recorded gaps), for example because a restore from a
+                            // backup has lost the latest events. The snapshot that replaces the
+                            // events to be deleted may have been lost too, and the actor then needs
+                            // the remaining events to recover. This check applies only if
+                            // SequenceGaps has a record of the id.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,

@@ -30,7 +30,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * its entry therefore moves beyond the end of the query. Simply reading on would never finish under
  * a steady stream of writes, if the consumer is slow. Instead, when the query reaches its end, this
  * class first collects the ids of all missed states. Only then does it load each of these states
- * once and pass it to the consumer.
+ * once, and pass it to the consumer if it still belongs to the feed.
  */
 final class CurrentStates {
   private final EventClient client;

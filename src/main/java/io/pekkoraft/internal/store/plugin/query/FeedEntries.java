@@ -125,8 +125,8 @@ record FeedEntries(
    * both of these conditions hold:
    *
    * <ul>
-   *   <li>The feed has an entry that was written in this store before the start time. The imported
-   *       entries were written even earlier.
+   *   <li>The feed has an entry that was written in this store at or below the translated offset,
+   *       and thus before the start time. The imported entries were written even earlier.
    *   <li>{@link TimeStart#mayPrecedeExport} is false. It is true if the import came from another
    *       event store whose clock had already reached the start time when that store made its last
    *       write. That clock may have been ahead, so the imported entries can have later timestamps

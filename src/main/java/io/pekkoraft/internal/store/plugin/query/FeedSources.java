@@ -62,10 +62,10 @@ public record FeedSources(PluginStore store) {
    * One value that was deserialized from a stored entry, with the offset that the query reports for
    * it.
    *
-   * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the value
-   *     after this one. It can be false only for a part of a split event that has no offset of its
-   *     own, as the class comment describes. A query that resumes from such an offset may deliver
-   *     the part again
+   * @param isPlaceToResume true if a query that resumes from {@code offset} normally starts with
+   *     the value after this one. It can be false only for a part of a split event that has no
+   *     offset of its own, as the class comment describes. A query that resumes from such an offset
+   *     may deliver the part again
    */
   public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
@@ -216,8 +216,8 @@ public record FeedSources(PluginStore store) {
 
   /**
    * Assigns an offset to each value of an entry. If the query resumes from {@code start}, and
-   * {@code start} is the offset of a part of this entry, the parts that are known to have been
-   * delivered are left out.
+   * {@code start} is the offset of a part of this entry other than the last, the parts that are
+   * known to have been delivered are left out.
    */
   static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
     var elements = new ArrayList<Element<T>>(values.size());

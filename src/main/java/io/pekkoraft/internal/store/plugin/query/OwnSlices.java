@@ -21,9 +21,9 @@ import java.util.Map;
  */
 final class OwnSlices {
   /**
-   * The offset up to which each slice has been processed. The key is the entity type as {@link
-   * FeedIndex#typeOf} returns it, and the array is indexed by slice. The offset is {@code
-   * Long.MAX_VALUE} for a slice that the instance does not own.
+   * For each slice, an offset up to which the slice has already been processed. The key is the
+   * entity type as {@link FeedIndex#typeOf} returns it, and the array is indexed by slice. The
+   * offset is {@code Long.MAX_VALUE} for a slice that the instance does not own.
    */
   private final Map<String, long[]> processedTo = new HashMap<>();
 

@@ -23,7 +23,7 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  * <p>The application gives the projection its source as an opaque stream, so the projection cannot
  * see which feeds (such as the events of one tag or entity type) the source reads. The projection
  * therefore adds this attribute to the stream. Pekko passes the attribute on to every query inside
- * the stream, and the queries call the methods of this interface. A query for the events of a
+ * the stream, and most queries call the methods of this interface. A query for the events of a
  * single persistence id calls only {@link #skipsUnreadable}.
  *
  * <p>A query reads <em>entries</em> from the store. An entry is an event or a change of a durable
@@ -44,29 +44,30 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /**
    * Returns the slices that the projection instance owns within a query by slices, such as {@code
-   * eventsBySlices}, and the offsets up to which these slices have been processed. Each slice is
-   * owned by at most one instance of a projection. The query waits for the result, and omits the
-   * entries of other slices and the entries that have been processed.
+   * eventsBySlices}, and the offsets up to which these slices have been processed. Each slice of an
+   * entity type is normally owned by at most one instance of a projection. The query waits for the
+   * result, and omits the entries of other slices and the entries that have been processed.
    */
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
    * Returns, for each feed, an offset that decides which deleted entities the projection never
    * sees. This is normally the offset of the store's latest write at the time when the projection
-   * first started to read the feed. The value 0 hides no entity. The query reads nothing until the
+   * first started to read the feed. The value 0 hides no entity. The query emits nothing until the
    * result is available.
    *
    * <p>If a whole entity was removed (for example with the command {@code delete-entity} or {@code
    * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
-   * #reachesGap} for them. The store may physically remove deleted events in several steps, so a
-   * new projection could otherwise receive the entity's last events without its first ones.
+   * #reachesGap} for the events that the removal has deleted. The store may physically remove
+   * deleted events in several steps, so a new projection could otherwise receive the entity's last
+   * events without its first ones.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 
   /**
-   * Called when the query detects a gap: events that it has not read yet were deleted and have been
-   * physically removed. The query continues when the returned stage completes. This method must not
-   * block.
+   * Called when the query detects a gap. A gap normally means that events were deleted and
+   * physically removed before the query could read them. The query continues when the returned
+   * stage completes. This method must not block.
    *
    * @param start the offset after which the query started
    */
@@ -93,7 +94,7 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /**
    * Called with each chunk of entries that a live query ordered by offset has read, before any
-   * entries are filtered out. An empty chunk signals that the query has completed, which happens if
+   * entries are filtered out. An empty chunk signals that the query has ended, for example because
    * {@link #follows} has replaced it with a finite query.
    */
   void hasRead(List<Entry> chunk);

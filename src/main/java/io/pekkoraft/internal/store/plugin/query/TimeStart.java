@@ -99,8 +99,9 @@ record TimeStart(
 
   /**
    * Returns an offset such that {@link #includes} treats all higher offsets as assigned at or after
-   * the start time. The result can be higher than {@link #after} if a clock was set back, because
-   * writes with a time before the start time may then follow writes with a later time.
+   * the start time. The result can be higher than {@link #after}, for example if a clock was set
+   * back, because writes with a time before the start time may then follow writes with a later
+   * time.
    */
   long lastBefore() {
     var last = importedTo();
@@ -134,8 +135,8 @@ record TimeStart(
   }
 
   /**
-   * Returns true if the entry is from before the start time, and {@link #includes} has accepted it
-   * only because the ranges of offsets begin too early. That happens in two cases:
+   * Returns true if the entry is from before the start time, and {@link #includes} has presumably
+   * accepted it only because the ranges of offsets begin too early. That happens in two cases:
    *
    * <ul>
    *   <li>The start time was in the future when the query started. All new offsets count as

@@ -40,8 +40,9 @@ import org.slf4j.LoggerFactory;
  * whether the entity can still recover afterward.
  *
  * <p>Methods that take an id expect the local persistence id, without the namespace. Each deletion
- * first inspects the entity and includes the observed sequence number or revision in its request,
- * so that a delayed duplicate of the request cannot delete data that was written later.
+ * is based on an inspection of the entity, and includes the observed sequence number or revision in
+ * its request, so that a delayed duplicate of the request normally cannot delete data that was
+ * written later.
  *
  * <p>This class is thread-safe. Callbacks on the returned stages must not block.
  *
@@ -100,8 +101,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Deletes the data that the entity currently has, and returns true if the entity existed. If the
-   * entity is written concurrently, the deletion is retried a limited number of times.
+   * Deletes the data that the entity currently has, and returns true if the entity existed. If a
+   * concurrent write makes the deletion fail, the deletion is retried a limited number of times.
    *
    * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. In that
    *     case, a projection that starts after the deletion normally reports in its status that it
@@ -134,15 +135,16 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Makes one attempt to delete an entity that has been inspected. Returns false if the entity has
-   * been written since the inspection.
+   * Makes one attempt to delete an entity that has been inspected. Returns false if the store
+   * detects that the entity has been written since the inspection.
    *
    * @param version the {@link EntityInventory#version} that the entity must still have, which also
-   *     detects new snapshots and durable states. If empty, the store compares the highest sequence
-   *     number instead
+   *     covers the newest snapshot and the durable state. If empty, the store compares the highest
+   *     sequence number instead
    * @param keepsState true to keep the durable state, and to delete only events and snapshots
-   * @param isRemoval true if projections that start later must ignore the entity. If false, they
-   *     report the deleted events as missed if the store no longer retains these events
+   * @param isRemoval true if projections that start later should normally ignore the entity. If
+   *     false, they normally report the deleted events as missed if the store no longer retains
+   *     these events
    */
   public CompletionStage<Boolean> tryToDelete(
       EntityInventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {
@@ -155,7 +157,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /**
    * Logs and sends a change like {@link #write}. Returns true if the change succeeded, or false if
-   * it failed with a {@link SequenceConflict} because the entity was changed concurrently.
+   * it failed with a {@link SequenceConflict}, normally because the entity was changed
+   * concurrently.
    */
   public CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
     return write(action, request)

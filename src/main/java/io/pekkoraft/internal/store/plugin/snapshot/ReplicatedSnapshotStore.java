@@ -64,7 +64,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   /**
    * Discards the events that were prefetched for the persistent actor that sent the message,
    * because the message may start a new recovery. Doing this in {@code doLoadAsync} would not be
-   * enough, because Pekko does not call that method for a recovery that selects no snapshot.
+   * enough, because Pekko does not call that method for a recovery that does not ask for a
+   * snapshot.
    */
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
@@ -89,9 +90,9 @@ class ReplicatedSnapshotStore extends SnapshotStore {
     var persistenceId = store.namespace().qualify(localId);
     var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
     var actor = sender();
-    // Register the prefetch before sending the request. A write that completes in the meantime then
-    // cancels the prefetch, so that the journal does not use a page of events that lacks this
-    // write.
+    // Register the prefetch before sending the request. A write that this node's journal completes
+    // in the meantime then cancels the prefetch, so that the journal does not use a page of events
+    // that lacks this write.
     var prefetch = store.prefetch().begin(persistenceId, actor);
     return PluginStore.toScala(
         order
@@ -171,7 +172,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   /**
    * Returns the highest sequence number for a deletion of snapshots. If the criteria have no upper
    * bound, the number of the newest existing snapshot is used, so that a delayed attempt of the
-   * request cannot delete snapshots that are saved later.
+   * request cannot delete snapshots that are saved later with higher numbers.
    */
   private CompletionStage<Long> upperBound(
       String persistenceId, SnapshotSelectionCriteria criteria) {

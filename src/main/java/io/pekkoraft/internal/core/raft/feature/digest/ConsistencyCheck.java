@@ -71,8 +71,8 @@ public final class ConsistencyCheck implements PeerFeature {
   }
 
   /**
-   * Adds the handler that sends each computed digest to the leader. On the leader itself, the
-   * handler of {@link LeaderDigests} takes precedence.
+   * Adds the handler that sends each computed digest to the leader, if a leader is known. On the
+   * leader itself, the handler of {@link LeaderDigests} takes precedence.
    */
   @Override
   public void addHandlers(Handlers handlers) {
@@ -152,9 +152,9 @@ public final class ConsistencyCheck implements PeerFeature {
 
   /**
    * Returns true if the leader should append a no-op to trigger the next comparison, because the
-   * state may have changed and the check interval has elapsed. The result is false until the
-   * previous no-op has been applied, because a leader without a quorum would otherwise keep
-   * appending no-ops that it cannot commit.
+   * state may have changed and the check interval has elapsed. After the leader has appended such a
+   * no-op, the result is false until a no-op has been applied, because a leader without a quorum
+   * would otherwise keep appending no-ops that it cannot commit.
    */
   boolean isDue() {
     return stateChanged

@@ -13,10 +13,10 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.List;
 
 /**
- * The leader's part in detecting peers whose state machine states have diverged. The leader
- * periodically appends a no-op entry, and each peer computes a digest (a hash) of its state after
- * applying that entry; see {@link ConsistencyCheck}. The leader compares the digests, and publishes
- * {@link RaftEvent.StateDiverged} if a follower's state differs from the leader's state.
+ * The leader's part in detecting peers whose state machine states have diverged. The leader appends
+ * a no-op entry from time to time, and each peer normally computes a digest (a hash) of its state
+ * after applying that entry; see {@link ConsistencyCheck}. The leader compares the digests, and
+ * publishes {@link RaftEvent.StateDiverged} if a follower's state differs from the leader's state.
  */
 public final class LeaderDigests implements PeerFeature {
   private final PeerContext context;
@@ -70,7 +70,7 @@ public final class LeaderDigests implements PeerFeature {
 
   /**
    * Returns one {@code Difference} for each current follower whose state differed from the leader's
-   * state in the latest comparison.
+   * state when the two were last compared.
    */
   public List<Difference> differences() {
     return comparison.differences().stream()

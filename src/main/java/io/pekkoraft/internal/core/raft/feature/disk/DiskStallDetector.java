@@ -32,8 +32,8 @@ public final class DiskStallDetector implements PeerFeature {
    * <p>A write travels from the peer through its persistence actor and the Pekko Persistence plugin
    * to the disk, and the confirmation travels back. Each handover waits for a free thread, about
    * six times in total. The timer's message waits for a free thread only once per firing, and
-   * {@link #check} adds that wait to the write's timeout. The timer must therefore fire more than
-   * six times, so that the added time covers all waits of the write.
+   * {@link #check} extends the write's timeout if that wait makes the timer late. The timer must
+   * therefore fire more than six times, so that the added time can cover all waits of the write.
    */
   private static final int CHECKS_PER_TIMEOUT = 10;
 

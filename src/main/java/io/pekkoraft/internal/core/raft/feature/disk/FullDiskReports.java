@@ -11,7 +11,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiskNearlyFull;
 /**
  * Reports to the leader that this follower's disk is nearly full, so that the leader can react as
  * described in {@link FullDisks}. A report may be lost, so the follower repeats it for each {@code
- * AppendEntries} that it receives, including heartbeats.
+ * AppendEntries} from the current leader, including heartbeats.
  */
 public record FullDiskReports(PeerContext context, PeerState state, Outbox outbox)
     implements PeerFeature {

@@ -75,8 +75,8 @@ public final class FullDisks implements PeerFeature {
   }
 
   /**
-   * Expires the followers' reports that have not been repeated. Starts a leadership transfer if the
-   * leader's own disk is full and a quorum still has free space.
+   * Expires the followers' reports that have not been repeated in time. May start a leadership
+   * transfer if the leader's own disk is full and a quorum still has free space.
    */
   @Override
   public void onHeartbeat() {

@@ -30,9 +30,9 @@ public record StaggeredElection(
 
   /**
    * Shortens the first election timeout after the peer has started, if the peer is the only voter
-   * or is a voter of a new group. The only voter starts an election immediately. In a new group,
-   * the first candidate waits for half of the minimum timeout, so that if there is a leader after
-   * all, that leader's next message can arrive in time.
+   * or is a voter of a new group and still in term 0. The only voter starts an election
+   * immediately. In a new group, the first candidate waits for half of the minimum timeout, so that
+   * if there is a leader after all, that leader's next message can arrive in time.
    */
   public void shortenFirstTimeout() {
     var voters = state.configuration().voters();
@@ -46,8 +46,8 @@ public record StaggeredElection(
 
   /**
    * Shortens the election timeout after the leader's process has stopped. The first candidate waits
-   * only as long as the other voters need to notice the stop, because until then they assume that
-   * the leader is alive and reject pre-votes.
+   * only until the other voters have probably noticed the stop too, because until then they assume
+   * that the leader is alive and reject pre-votes.
    */
   void shortenTimeoutAfterStopOf(PeerId leader) {
     var candidates = new TreeSet<>(state.configuration().voters());

@@ -13,16 +13,16 @@ import java.util.TreeMap;
  * Transfers leadership if a leader's actor (an application actor that runs on the leader's node)
  * {@linkplain LeaderActorFailures keeps failing} on this node.
  *
- * <p>A follower that has reported such failures on its own node is not chosen as the transfer
- * target. If the actor fails on every node, leadership therefore stays with the last node that was
- * tried, which keeps restarting the actor.
+ * <p>A follower that reports such failures on its own node is not chosen as the target of this
+ * transfer. If the actor fails on every node, leadership therefore stays with the last node that
+ * was tried, which keeps restarting the actor.
  *
- * <p>There is one exception: such a follower can be chosen if the actor had a successful run on
- * this node in a later term than the follower's last failure. A run is successful if the actor ran
- * for a minute or stopped itself without failing. That success suggests that the follower's
- * failures were caused by an outage that affected all nodes and has ended since. If the actor fails
- * on that follower again, the follower's failures are newer than the successful run and the
- * follower is avoided again, so leadership does not rotate endlessly.
+ * <p>As an exception, such a follower can be chosen if the actor had a successful run on this node
+ * in a later term than the follower's last failure. A run is successful if the actor ran for a
+ * minute or stopped itself without failing. That success suggests that the follower's failures were
+ * caused by an outage that affected all nodes and has ended since. If the actor fails on that
+ * follower again, the follower's failures are newer than the successful run and the follower is
+ * avoided again, so leadership does not rotate endlessly.
  */
 public final class FailingActorTransfer implements PeerFeature {
   /**
@@ -41,7 +41,9 @@ public final class FailingActorTransfer implements PeerFeature {
   private final LeaderActorFailures failures;
   private final LeaderParts leader;
 
-  /** The followers that have asked not to be made the leader, each with its latest request. */
+  /**
+   * The followers that have recently asked not to be made the leader, each with its latest request.
+   */
   private final SortedMap<PeerId, Request> avoided = new TreeMap<>();
 
   private int heartbeatsUntilTransfer;

@@ -35,7 +35,7 @@ public final class LeaderActorFailures implements PeerFeature {
   /**
    * The number of consecutive failures at which an actor is considered to keep failing. {@code
    * LeaderActorSupervisor} restarts a failed actor after a backoff. With the default backoff, five
-   * failures in one term take at least 3 seconds.
+   * failures in one term normally take at least 3 seconds.
    */
   private static final int MAX_FAILURES = 5;
 
@@ -104,7 +104,7 @@ public final class LeaderActorFailures implements PeerFeature {
    * outage that affected all nodes and has ended. The leader may then transfer leadership to that
    * follower despite the request.
    *
-   * @param term the term in which a leader's actor last failed on the follower's node
+   * @param term the term of the last failure that the follower has reported
    */
   boolean hasSucceededAfter(Term term) {
     return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));

@@ -80,9 +80,9 @@ public final class NotificationPolls implements PeerFeature {
   /**
    * Creates the feature, and applies the configured size limit to the peer's notification buffer.
    *
-   * @param whyNotServing supplies the reason why this peer cannot serve clients, if there is one
-   *     (see {@link PeerFeature#whyNotServing}). The reason is included in the {@code NotLeader}
-   *     error that sends a subscriber to another peer
+   * @param whyNotServing may supply a reason why this peer cannot serve clients (see {@link
+   *     PeerFeature#whyNotServing}). The reason is included in the {@code NotLeader} error that
+   *     sends a subscriber to another peer
    */
   public NotificationPolls(
       PeerContext context,
@@ -127,7 +127,7 @@ public final class NotificationPolls implements PeerFeature {
       redirect(poll);
     } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
       // Reply with an empty page (a list without notifications) that names the leader, so that the
-      // subscriber moves to the leader, which will have the next values first.
+      // subscriber can move to the leader, which normally has the next values first.
       answer(poll);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
       // Allow twice as many polls as the limit in open(), because open() may admit more subscribers
@@ -143,8 +143,8 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   /**
-   * Returns true if the poll's position belongs to the log of another group with the same name, for
-   * example from before a restore.
+   * Returns true if this peer can tell that the poll's position belongs to the log of another group
+   * with the same name, for example from before a restore.
    *
    * <p>Comparing the group ids is not enough, because an application that resumes a subscription
    * supplies only a log index, and the new subscription obtains the id of the current group from

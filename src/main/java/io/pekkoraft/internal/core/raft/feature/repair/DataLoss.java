@@ -23,7 +23,7 @@ import java.util.Optional;
  *       on its journal, and remain valid.
  * </ul>
  *
- * <p>A peer with either kind of loss does not answer reads.
+ * A peer with either kind of loss accepts no new reads.
  */
 public final class DataLoss implements PeerFeature {
   private static final String INCOMPLETE =

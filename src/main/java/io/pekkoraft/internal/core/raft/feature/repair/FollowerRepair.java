@@ -61,8 +61,8 @@ public final class FollowerRepair implements PeerFeature {
   private Optional<LogPosition> barrier = Optional.empty();
 
   /**
-   * The {@code previous} position of the last {@code AppendEntries} that did not match this
-   * follower's log.
+   * The {@code previous} position of the last {@code AppendEntries} that this follower has rejected
+   * because its log did not contain that position.
    */
   private LogPosition lastRejected = LogPosition.ORIGIN;
 
@@ -137,7 +137,8 @@ public final class FollowerRepair implements PeerFeature {
 
   /**
    * Asks the leader for a repair barrier or a snapshot, if the follower needs either. Called for
-   * each {@code AppendEntries}, so a lost request is repeated without a timer.
+   * each {@code AppendEntries} from the current leader, so a lost request is repeated without a
+   * timer.
    */
   private void request(PeerId leader) {
     if (awaitsBarrier()) {

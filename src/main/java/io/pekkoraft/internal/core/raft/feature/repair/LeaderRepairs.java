@@ -70,12 +70,12 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Sends {@link EntryMissing} to a follower whose newest reply shows that its log does not contain
-   * entries that it has already acknowledged. The follower itself decides whether it has lost the
-   * entries, because reordered messages can give the leader the same impression.
+   * Sends {@link EntryMissing} to a follower whose newest reply suggests that its log does not
+   * contain entries that it has already acknowledged. The follower itself decides whether it has
+   * lost the entries, because reordered messages can give the leader the same impression.
    *
-   * <p>A rejection whose previous index is 0 is ignored. It means that the follower had too little
-   * free memory to accept the entries, and says nothing about the follower's log.
+   * <p>A rejection whose previous index is 0 is ignored. It normally means that the follower had
+   * too little free memory to accept the entries, and says nothing about the follower's log.
    */
   private void checkRejection(AppendRejected reply) {
     var match = replicator.followers().match(reply.from());
@@ -113,15 +113,16 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Handles a follower's request for a snapshot. Sends the leader's snapshot if it includes the
-   * requested index. Otherwise takes a new snapshot, provided that the leader has applied that
-   * index, so that a repetition of the request can be served.
+   * Handles a follower's request for a snapshot. If the leader's snapshot includes the requested
+   * index, the leader normally sends it. If the snapshot does not include that index but the leader
+   * has applied the index, the leader tries to take a new snapshot, so that it can serve a
+   * repetition of the request.
    */
   private void onSnapshotRequest(SnapshotRequest request) {
     if (successors.whyUnfit(request.from()).isPresent()) {
-      // Send nothing, because the follower could not load the leader's snapshot. whyUnfit returns a
-      // reason if the follower implements only an older version of the state machine than the group
-      // uses (see LeaderVersion).
+      // Send nothing, because the follower might be unable to load the leader's snapshot. whyUnfit
+      // returns a reason if the follower has reported an older version of the state machine than
+      // the group requires (see LeaderVersion).
       return;
     }
     if (snapshots.includes(request.index())) {

@@ -27,8 +27,8 @@ import org.slf4j.event.Level;
  * The first round trip follows the first command. Further round trips run whenever the state has
  * changed and a pause has elapsed. The pause doubles with each check, up to one minute. A large
  * state extends the pause, even beyond one minute, so that the checks use at most about 1% of one
- * processor. A failed check is recorded in {@link StateFault}, which reports it in the peer's
- * status.
+ * processor. A check that fails because of the state is recorded in {@link StateFault}, which
+ * reports it in the peer's status.
  *
  * <p>A state of more than 8 MiB is not checked in memory, because the copy would need too much time
  * and memory. Such a state is checked only when a snapshot is verified. A group with few commands
@@ -74,12 +74,12 @@ public final class StateRoundTrips implements PeerFeature {
   private @Nullable AwaitedSnapshot awaited;
 
   /**
-   * A future snapshot that will verify a state that is too large for a check in memory.
+   * A future snapshot that is expected to verify a state that is too large for a check in memory.
    *
    * @param index the last entry that was applied to the unchecked state. The snapshot must include
    *     this entry
-   * @param deadlineNanos the time at which the peer takes a snapshot itself if no snapshot includes
-   *     {@code index} yet
+   * @param deadlineNanos the time at which the peer tries to take a snapshot itself if no snapshot
+   *     includes {@code index} yet
    */
   private record AwaitedSnapshot(LogIndex index, long deadlineNanos) {}
 

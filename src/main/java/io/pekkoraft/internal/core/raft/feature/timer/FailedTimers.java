@@ -18,9 +18,9 @@ import java.util.Map;
 /**
  * Remembers the state machine timers whose commands have failed, so that the peer's status can
  * report them. Such a timer holds a command that the state machine has scheduled for later. No
- * client receives the result of a timer's command, so a failure would otherwise go unnoticed. For
+ * client receives the result of a timer's command, so a failure could otherwise go unnoticed. For
  * example, a task is periodic if the handler of its timer's command starts the timer again. If that
- * handler throws an exception, the task never runs again.
+ * command fails, it does not start the timer again, so the task stops.
  *
  * <p>Every peer records the failures while it applies the log, so a new leader can report them too.
  * A failure is reported until a timer of the same name has fired successfully, but for at most one

@@ -22,8 +22,8 @@ import org.slf4j.event.Level;
 /**
  * The leader's {@link PeerFeature} that fires timers, which are commands that the state machine has
  * scheduled for later. For each timer that is due, the leader appends a log entry, and every peer
- * applies the timer's command when it applies that entry. A single Pekko actor timer wakes the
- * leader when the earliest timer is due.
+ * normally applies the timer's command when it applies that entry. A single Pekko actor timer wakes
+ * the leader when the earliest timer is due.
  *
  * <p>A timer is due either at an instant of the wall clock or after a delay. Delays are measured in
  * the group's <em>elapsed time</em>, which is the time that its leaders have measured with their
@@ -45,7 +45,7 @@ public final class LeaderTimers implements PeerFeature {
   private static final int STAMPS_PER_WAIT = 10;
 
   /**
-   * The longest interval between two readings of the wall clock while a timer with an instant is
+   * The leader normally reads the wall clock at least this often while a timer with an instant is
    * pending. The leader has to poll, because the wall clock can jump past the instant without
    * notice.
    */
@@ -106,8 +106,8 @@ public final class LeaderTimers implements PeerFeature {
   }
 
   /**
-   * Fires the timers that are due. If no timer is due, appends a timestamp entry when necessary and
-   * schedules the next check.
+   * Fires the timers that are due. If timers are pending but none is due, this method normally
+   * schedules the next check, and appends a timestamp entry when necessary.
    */
   private void check() {
     var timers = applier.runtime().timers();
@@ -157,9 +157,9 @@ public final class LeaderTimers implements PeerFeature {
   private LogIndex fire(TimerTable timers, EntryTimestamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
       var entry = entryFor(timer);
-      // Give the entry of a wall-clock timer the timestamp at which the timer was found to be due.
-      // The wall clock may have jumped since the last entry timestamp, or may jump back now, but
-      // the command's handler reads the time from the entry timestamp, and must not see a time
+      // Give the entry of a wall-clock timer the wall-clock time at which the timer was found to be
+      // due. The wall clock may have jumped since the last entry timestamp, or may jump back now,
+      // but the command's handler reads the time from the entry timestamp, and must not see a time
       // before its timer's instant.
       replicator.append(timer.clock() == Timer.Clock.WALL ? entry.withStamp(now) : entry);
       if (!commands.admission().hasCapacityInLog()) {

@@ -29,10 +29,10 @@ import java.util.stream.LongStream;
  *
  * <p>A release may <em>drop</em> old versions, which means that its state machine no longer
  * implements them. A leader that has dropped the version in effect could not apply any command, so
- * it accepts no commands. It waits one election timeout for the followers' reports, and then puts
- * the oldest version that it implements into effect, even while a member is down. If a follower
- * reports a version below that one, the leader steps down instead, because the change would leave
- * that follower unable to apply the log.
+ * it accepts no commands. If some followers have not reported their version, it waits one election
+ * timeout for them, and then puts the oldest version that it implements into effect, even while a
+ * member is down. If a follower reports a version below that one, the leader steps down instead,
+ * because the change would leave that follower unable to apply the log.
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;
@@ -47,7 +47,8 @@ public final class LeaderVersion implements PeerFeature {
   /**
    * True while the group is new and this leader, which implements a version above the one in
    * effect, still needs the version reports of other founding members (the group's initial peers).
-   * A group counts as new if its log contained only no-op entries when this leader was elected.
+   * A group counts as new if, when this leader was elected, the leader's log still began at the
+   * group's first index and contained only no-op entries.
    */
   private boolean isFounding;
 
@@ -73,8 +74,8 @@ public final class LeaderVersion implements PeerFeature {
   }
 
   /**
-   * Returns whether the log still holds every entry since the group started, and all of these
-   * entries are no-ops.
+   * Returns whether the log still begins directly after {@code start}, and all of its entries are
+   * no-ops.
    *
    * @param start the index that precedes the group's first entry. It can be above 0 if the group
    *     was restored from a backup, for example, or must not repeat the indexes of an earlier group
@@ -170,9 +171,9 @@ public final class LeaderVersion implements PeerFeature {
   }
 
   /**
-   * Appends an entry that raises the version in effect if all members implement a higher version,
-   * or if this leader has dropped the version in effect (see the class comment). Does nothing
-   * during a leadership transfer.
+   * Appends an entry that raises the version in effect if all members have reported a higher
+   * version. May also append one if this leader has dropped the version in effect (see the class
+   * comment). Does nothing during a leadership transfer.
    */
   private void raiseIfAllHaveIt() {
     if (applier.supportedVersion() <= required() && !isFounding || transfer.isUnderWay()) {

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 /**
  * The state machine versions that a leader's followers have reported in their replies to {@code
  * AppendEntries}. {@link LeaderVersion} uses the reports to decide when the group can switch to a
- * new version. The leader numbers its heartbeats in <em>rounds</em>, and each reply repeats the
- * number of the round that it answers. Each report is stored with the round that the reply
+ * new version. The leader numbers its heartbeats in <em>rounds</em>, and a reply normally repeats
+ * the number of the round that it answers. Each report is stored with the round that the reply
  * answered, so that an outdated report is recognized after a follower has restarted with another
  * release.
  */

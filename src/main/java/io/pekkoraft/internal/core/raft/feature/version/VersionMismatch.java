@@ -27,10 +27,11 @@ public final class VersionMismatch implements PeerFeature {
 
   /**
    * True if a snapshot from the leader might let this peer continue. Becomes false when the peer
-   * requests a snapshot. Becomes true again once a committed entry raises the group's version to at
-   * least the oldest version that this peer implements. While the group still uses the old version,
-   * a snapshot helps only until the next command, which this peer again cannot apply. Without this
-   * flag, the peer would therefore request a snapshot for each new command.
+   * requests a snapshot. Becomes true again when {@link #searchForRaise} finds a committed entry
+   * that raises the group's version to at least the oldest version that this peer implements. While
+   * the group still uses the old version, a snapshot helps only until the next command, which this
+   * peer again cannot apply. Without this flag, the peer would therefore request a snapshot for
+   * each new command.
    */
   private boolean maySnapshotHelp = true;
 

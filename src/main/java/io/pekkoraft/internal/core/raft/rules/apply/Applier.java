@@ -201,8 +201,8 @@ public final class Applier<State> {
   /**
    * Returns the index of the last applied entry that raised the version in effect or switched off
    * the legacy rules, or 0 if this applier has applied no such entry. Until a snapshot includes
-   * that entry, a restart replays the entries before it, so the deployed code must still implement
-   * the previous version or the legacy rules.
+   * that entry, a restart may replay commands before it, for which the deployed code must still
+   * implement the previous version or the legacy rules.
    */
   public LogIndex rulesChangedAt() {
     return rulesChangedAt;
@@ -210,8 +210,8 @@ public final class Applier<State> {
 
   /**
    * Returns an upper bound for the index of the last applied entry that changed the state machine's
-   * state, the timers or the version in effect. These are the parts of a snapshot that a restore
-   * from a backup uses.
+   * state, the timers or the version in effect. These are the main parts of a snapshot that a
+   * restore from a backup uses.
    *
    * <p>Changes to client sessions are ignored, because such a restore discards the sessions. The
    * time that passes while a timer is pending does not count as a change either.
@@ -460,11 +460,11 @@ public final class Applier<State> {
   /**
    * Serializes the values that a command's effect publishes. Returns empty if there are no values,
    * or if they cannot be sent to subscribers, in which case the loss is recorded in {@link
-   * #losing}. Under the current rules, the command takes effect despite such a loss, so that its
-   * outcome does not depend on the serializers.
+   * #losing}. Under the current rules, such a loss does not prevent the command from taking effect,
+   * so that its outcome does not depend on the serializers.
    *
    * @throws CommandFailed if the values cannot be sent, the legacy rules apply, and the command can
-   *     be undone because it has not modified the state in place. Release 0.3.0 rejected such a
+   *     still be undone, for example because the state is immutable. Release 0.3.0 rejected such a
    *     command
    */
   private Optional<SerializedNotification> serializePublished(LogIndex index, List<Object> values) {

@@ -71,7 +71,7 @@ public interface CommandCodec {
    * serializer binding even for results.
    *
    * <p>Applying a log entry can serialize values, such as the command's result, and a failure to do
-   * so changes the outcome. The entries that a leader of release 0.3.0 appended are therefore
+   * so can change the outcome. The entries that a leader of release 0.3.0 appended are therefore
    * applied with this codec, so that a replay has the same outcome as the original run.
    */
   default CommandCodec asInRelease030() {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * object is kept here until the {@link Applier} applies the entry, which saves a second
  * deserialization.
  *
- * <p>The cache never holds the object that the client submitted, because that object may differ
- * from what the followers deserialize.
+ * <p>The cache holds the deserialized object instead of the object that the client submitted,
+ * because the client's object may differ from what the followers deserialize.
  */
 public final class DecodedCommands {
   private final Deque<Decoded> commands = new ArrayDeque<>();

@@ -49,8 +49,8 @@ public final class MachineVersion {
   }
 
   /**
-   * Returns true if an error message reports a version mismatch, that is, if it contains a text
-   * from {@link #outdatedReason} or {@link #droppedReason}.
+   * Returns true if an error message contains the advice that {@link #outdatedReason} and {@link
+   * #droppedReason} give, which indicates a version mismatch.
    */
   public static boolean isMismatch(String message) {
     return message.contains(REMEDY);

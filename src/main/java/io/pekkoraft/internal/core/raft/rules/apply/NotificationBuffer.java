@@ -68,8 +68,8 @@ public final class NotificationBuffer {
   }
 
   /**
-   * Returns the last command whose published values this peer could not serialize or found too
-   * large, or empty if there is no such command.
+   * Returns the last command that took effect although this peer could not serialize its published
+   * values or found them too large, or empty if this buffer has recorded no such command.
    */
   public Optional<Loss> lastLoss() {
     return lastLoss;

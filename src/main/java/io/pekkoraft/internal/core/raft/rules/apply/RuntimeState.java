@@ -14,13 +14,13 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  * snapshots store it next to the application's state. Instances are immutable.
  *
  * @param stamp the timestamp of the last applied entry
- * @param sessionMillis the total time for which the group has had a leader, in milliseconds, as
- *     measured by the leaders' monotonic clocks. Session expiry is based on this time, because a
- *     client cannot keep its session alive while there is no leader
+ * @param sessionMillis the time for which the log shows that the group has had a leader, in
+ *     milliseconds, as measured by the leaders' monotonic clocks. Session expiry is based on this
+ *     time, because a client cannot keep its session alive while there is no leader
  * @param version the version of the state machine under which commands are currently applied
- * @param restoredAt the index at which the group was last restored from a backup or recovered from
- *     a lost quorum. For a group that was neither restored nor recovered, it is 0 or the index at
- *     which the group's log started (see {@link CommandContext#restoredAt()})
+ * @param restoredAt the index at which the group last started over, for example after a restore
+ *     from a backup or a recovery from a lost quorum, or 0 if it never has (see {@link
+ *     CommandContext#restoredAt()})
  * @param lastPublished the index of the last command that published values to subscribers, or 0 if
  *     there is no such command
  * @param hasLegacyRules true if the next commands were appended to the log by a leader that ran

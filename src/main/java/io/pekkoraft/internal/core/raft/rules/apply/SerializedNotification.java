@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The serialized values that one command has published to subscribers. Peers keep a notification in
- * this form (see {@link NotificationBuffer}) and send it to subscribers, which call {@link
- * #decode}.
+ * The serialized values that one command has published to subscribers. Peers keep these values in a
+ * {@link NotificationBuffer} and send them in this form to subscribers, which call {@link #decode}.
  *
  * @param index the log index of the command
  * @param values the serialized values, in the order in which the command published them
@@ -46,8 +45,8 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
    *
    * @throws UndeliverableException if a value cannot be serialized and the other peers are expected
    *     to fail in the same way, or if the values exceed {@link #MAX_BYTES}
-   * @throws CannotApplyException if a value cannot be serialized for a reason that depends on this
-   *     process, such as a missing class
+   * @throws CannotApplyException if a value cannot be serialized for a reason that may be specific
+   *     to this process, such as too little memory
    */
   public static SerializedNotification of(LogIndex index, List<Object> values, CommandCodec codec) {
     var published =

@@ -65,8 +65,8 @@ public final class PeerDiagnosis {
   }
 
   /**
-   * Returns the explanation for a peer that is still starting, because it is reading its journal
-   * (its stored term, vote and log) or waiting to join its group.
+   * Returns the explanation for a peer that is still starting, for example because it is reading
+   * its journal (its stored term, vote and log) or waiting to join its group.
    *
    * @param elapsed the time since the peer started
    */

@@ -24,8 +24,8 @@ import java.util.SortedSet;
  * @param preparingToStop true if the peer is about to be stopped
  * @param votes the peers that have granted this peer a vote or pre-vote, or empty if this peer is
  *     neither a candidate nor a pre-candidate
- * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer, or
- *     empty if no snapshot is being received
+ * @param incomingSnapshot the position of the leader's snapshot for which this peer is waiting, if
+ *     there is one
  * @param leader the facts that only a leader has, or empty in the other roles
  * @param failures the problems that other components of the peer have detected, for example that an
  *     entry cannot be applied or that a snapshot has failed
@@ -66,7 +66,8 @@ public record PeerFacts(
   /**
    * The facts that are available only while a peer is the leader.
    *
-   * @param silentFor for each follower, the time since it last answered a new round of heartbeats
+   * @param silentFor how long each follower has been silent, which is normally the time since it
+   *     last answered a new round of heartbeats
    * @param firstIndexOfTerm the index of the first entry of the leader's term
    * @param pendingCommands the number of commands to which the leader has not replied yet
    * @param successor the transfer target, or empty if no leadership transfer is in progress

@@ -18,9 +18,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequence of consecutive log entries, serialized into one byte array. Entries are held in
- * memory, written to the journal and sent to followers in this form. A {@link LogEntry} object is
- * created only when an entry is read, because a log may hold millions of entries.
+ * A sequence of consecutive log entries, serialized into one byte array. Entries are written to the
+ * journal, sent to followers and normally held in memory in this form. A batch creates a {@link
+ * LogEntry} object only when an entry is read, because a log may hold millions of entries.
  *
  * <p>A <em>slot</em> is the zero-based position of an entry within the batch. In the layout below,
  * sizes are in bytes, and {@code stamp} is the optional {@link EntryTimestamp}.

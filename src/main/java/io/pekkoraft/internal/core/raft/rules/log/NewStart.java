@@ -103,8 +103,8 @@ public final class NewStart {
   }
 
   /**
-   * Returns the first index of a group whose id was created by {@link #idAfter}, that is, whose id
-   * is positive and even. Returns empty for any other id.
+   * Returns the first index of a group whose id was created by {@link #idAfter}. Such an id is
+   * positive and even. Returns empty if {@code id} is odd or not positive.
    */
   public static Optional<LogIndex> of(GroupId id) {
     return id.value() > 0 && id.value() % 2 == 0

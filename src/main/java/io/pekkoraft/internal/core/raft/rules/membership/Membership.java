@@ -45,7 +45,8 @@ public final class Membership {
    * Records that the log entry at {@code index} contains {@code configuration}.
    *
    * @throws SafetyViolation if the configuration is not allowed to follow the current
-   *     configuration, because the group could then have two quorums that do not overlap
+   *     configuration, for example because the group could then have two quorums that do not
+   *     overlap
    */
   public void appended(LogIndex index, Configuration configuration) {
     if (!index.isAfter(version())) {

@@ -20,8 +20,8 @@ import java.util.Objects;
  *     member (one of the peers with which the group was first started), or {@link
  *     Configuration#NONE} if a leader added the peer later
  * @param formerGroup usually {@link GroupId#NONE}. If this peer has been {@linkplain #forced forced
- *     into a new group}, the value is the peer's previous group. If the peer belongs to no group,
- *     and a group has {@linkplain #mismatchReportedBy reported that it knows this peer under
+ *     into a new group}, the value is normally the peer's previous group. If the peer belongs to no
+ *     group, and a group has {@linkplain #mismatchReportedBy reported that it knows this peer under
  *     another incarnation}, the value is the reporting group
  */
 public record PeerIdentity(
@@ -43,9 +43,9 @@ public record PeerIdentity(
   }
 
   /**
-   * Returns the identity of a peer after an operator has forced it to become the only member of the
-   * new group {@code group}, for example because the previous group has lost its quorum. The peer
-   * keeps its incarnation and its data.
+   * Returns the identity of a peer after it has been forced to become the only member of the new
+   * group {@code group}. For example, an operator can force this if the previous group has lost its
+   * quorum. The peer keeps its incarnation and its data.
    */
   public static PeerIdentity forced(PeerId self, PeerIdentity before, GroupId group) {
     var alone =

@@ -4,7 +4,8 @@ import java.time.Duration;
 
 /**
  * Computes for how long a leader may assume that no other peer has become leader (thesis §6.4.1).
- * During this lease, the leader can answer reads without contacting its followers.
+ * This lease allows the leader to answer reads that request {@code ReadConsistency.Lease} without
+ * contacting its followers.
  *
  * <p>The leader acquires the lease when a quorum has responded to a heartbeat round. The lease is
  * measured from the time at which the leader sent that round, and is shortened to allow for clock

@@ -15,8 +15,8 @@ import java.util.TreeSet;
  * given time. Linearizable reads and the leader lease rely on this proof (Ongaro's thesis §6.2,
  * §6.4).
  *
- * <p>The leader includes an increasing round number in its messages, and each reply repeats that
- * number. A reply to a round proves that the follower had not seen a newer term when the round
+ * <p>The leader includes an increasing round number in its messages, and a reply normally repeats
+ * that number. A reply to a round proves that the follower had not seen a newer term when the round
  * started. A round is <em>confirmed</em> when a quorum has replied to it, which proves that no
  * newer leader had been elected at the start of the round.
  */

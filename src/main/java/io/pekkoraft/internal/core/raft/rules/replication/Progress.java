@@ -24,13 +24,13 @@ import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
  *       the follower needs.
  * </ul>
  *
- * <p>Messages may be lost. To detect a loss, each heartbeat contains the position just before
+ * Messages may be lost. To detect a loss, a heartbeat normally contains the position just before
  * {@code next}. If an earlier message was lost, the follower rejects the heartbeat, and the leader
  * starts probing again.
  *
- * <p>Replies may also arrive late. Each reply repeats the round number of its request (see {@link
- * HeartbeatRounds}), which lets the leader recognize replies to messages from before the current
- * probe.
+ * <p>Replies may also arrive late. A reply normally repeats the round number of its request (see
+ * {@link HeartbeatRounds}), which lets the leader recognize replies to messages from before the
+ * current probe.
  */
 public final class Progress {
   /**
@@ -60,7 +60,7 @@ public final class Progress {
   /** True if the entries of the probe in flight have a size of at least {@link #BULK_BYTES}. */
   private boolean isProbeLarge;
 
-  /** The heartbeat round in which the current probing started; see {@link #probeInRound}. */
+  /** The heartbeat round that the leader last started for a probe; see {@link #probeInRound}. */
   private long probeRound;
 
   /**
@@ -160,9 +160,9 @@ public final class Progress {
 
   /**
    * Handles a rejection, which reports that the follower's log does not contain the position that
-   * precedes the entries of a message. The leader then lowers {@code next} and starts probing. A
-   * late rejection is ignored if the follower has acknowledged that position in the meantime, or if
-   * the leader has since sent another probe.
+   * precedes the entries of a message. The leader then normally lowers {@code next} and starts
+   * probing. A late rejection is ignored if the follower has acknowledged that position in the
+   * meantime, or if the leader has since sent another probe.
    *
    * @param previous the index that precedes the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log
@@ -263,7 +263,7 @@ public final class Progress {
 
   /**
    * Allows the leader to send the probe again, because the previous probe may have been lost. The
-   * leader calls this method before it sends a heartbeat.
+   * leader calls this method, for example, before it sends a regular heartbeat.
    *
    * <p>A probe with at least {@link #BULK_BYTES} of entries is not repeated, because the copies
    * would saturate a slow link. The heartbeat then serves as the probe: it carries the same

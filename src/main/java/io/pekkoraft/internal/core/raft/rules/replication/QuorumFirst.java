@@ -6,12 +6,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides to which followers a busy leader sends new entries only with the next heartbeat, instead
- * of immediately. A commit needs only a quorum, so the leader <em>defers</em> the followers that
- * were not needed for the latest commit. A deferred follower then writes one large batch to its
- * disk instead of many small batches. For example, in a group of three peers, the leader and the
- * faster follower commit each entry, and the slower follower receives the entries with each
- * heartbeat.
+ * Decides to which followers a busy leader normally sends new entries only with the next heartbeat,
+ * instead of immediately. A commit needs only a quorum, so the leader <em>defers</em> the voters
+ * that had not yet acknowledged the latest committed entry when the leader committed it. A deferred
+ * follower then writes one large batch to its disk instead of many small batches. For example, in a
+ * group of three peers, the leader and the faster follower commit each entry, and the slower
+ * follower receives the entries with each heartbeat.
  *
  * <p>If a follower in the fastest quorum stalls, or the leader's own disk stalls, a deferred
  * follower overtakes the stalled peer after the next heartbeat. The follower then takes part in the
@@ -64,9 +64,10 @@ public final class QuorumFirst {
   }
 
   /**
-   * Records that a new batch of entries is ready to be sent. If the deferred entries have reached
-   * the size limit, all entries through {@code last} are released, which means that they may be
-   * sent to deferred followers too.
+   * Records that a new batch of entries is ready to be sent. If the total size of the batches has
+   * reached {@code maxDeferredBytes}, this method <em>releases</em> all entries through {@code
+   * last}, which means that they may be sent to deferred followers too. The total starts again at
+   * zero with each release.
    *
    * @param bytes the size of the batch, in bytes
    */

@@ -35,10 +35,9 @@ import java.util.Map;
  * <p>The size of a reply depends on the serializers, which may change between two replays of the
  * log. That size must not decide whether a session expires, because the session's later commands
  * would then be applied in one replay and rejected in the other. If the cached replies exceed their
- * total size limit, the table therefore first discards their contents. Each reply then counts only
- * with a fixed overhead, so the total depends only on the number of replies. Sessions expire only
- * if this total still exceeds the limit. For an exception to this rule, see {@link
- * #setLegacyRules}.
+ * total size limit, the table therefore first discards the contents of replies. A reply without
+ * content counts only with a fixed overhead, so the size limit causes sessions to expire only if
+ * there are too many replies. For an exception to this rule, see {@link #setLegacyRules}.
  */
 public final class SessionTable {
   /**
@@ -165,8 +164,8 @@ public final class SessionTable {
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       discardReplyContents(
-          // Discard the reply contents of this session, because it exceeds the limit by itself.
-          // Discarding the replies of other sessions would not free enough memory.
+          // This session exceeds the limit by itself, so discarding the replies of other sessions
+          // would not free enough memory.
           applyingSession);
     }
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {

@@ -31,8 +31,7 @@ final class SessionTableFormat {
   /**
    * The stored form of one session.
    *
-   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
-   *     because it has not confirmed that it has received one
+   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply
    * @param replies the cached replies to the commands with consecutive sequence numbers, starting
    *     at {@code lowestUnanswered}
    */

@@ -39,9 +39,9 @@ public record SnapshotAck(
     INSTALLED,
     /**
      * The follower cannot install the snapshot yet, because its state machine's data on disk is
-     * older than the snapshot. No long copy is in progress: the copy has either not started or
-     * almost finished. The leader must offer the same snapshot again instead of a newer snapshot,
-     * so that the follower's data can catch up with it.
+     * older than the snapshot. No long copy is running: normally, the copy has either not started
+     * or almost finished. The leader must offer the same snapshot again instead of a newer
+     * snapshot, so that the follower's data can catch up with it.
      */
     BEHIND,
     /**

@@ -81,8 +81,8 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Returns the metadata of the snapshot that is being received, or empty if no transfer is in
-   * progress.
+   * Returns the metadata of the snapshot that is being received, or empty if there is no such
+   * snapshot.
    */
   public Optional<SnapshotMeta> receiving() {
     return state == State.IDLE ? Optional.empty() : Optional.of(latestChunk.meta());
@@ -212,7 +212,8 @@ public final class SnapshotReceiver {
    * data, and can be installed only if the follower's data is at least as recent as the snapshot. A
    * follower with older data must first copy the data from another node, outside of Raft.
    *
-   * @param isCopying true if the follower is already copying the data
+   * @param isCopying true if the follower is already copying the data, and the copy has not caught
+   *     up with its source yet
    * @return the reply for the leader, or empty if the attempt is outdated
    */
   public Optional<SnapshotAck> dataBehind(Attempt reportedAttempt, boolean isCopying) {

@@ -178,9 +178,9 @@ public final class SnapshotSender {
       round++;
     }
     // A GAP reply (a chunk is missing) is ignored if the offset from which it asks to resume,
-    // `ack.accepted()`, is below `written`. Such a reply means that the follower has lost content
-    // that it had reported as written. The leader then waits for the timeout before it probes
-    // again, so that a faulty disk on the follower does not cause a tight loop.
+    // `ack.accepted()`, is below `written`. Such a reply normally means that the follower has lost
+    // content that it had reported as written. The leader then waits for the timeout before it
+    // probes again, so that a faulty disk on the follower does not cause a tight loop.
   }
 
   private void continueFrom(SnapshotAck ack) {

@@ -7,8 +7,9 @@ import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 
 /**
- * A timer that a state machine has started and that has not fired yet. When the timer is due, the
- * leader appends a {@link TimerEntry} to the log, which makes all peers apply the timer's command.
+ * A timer that a state machine has started and that is still pending. When the timer is due, the
+ * leader appends a {@link TimerEntry} to the log, which normally makes all peers apply the timer's
+ * command.
  *
  * @param name the name of the timer, which is unique among the group's pending timers
  * @param startedAt the log index of the command that started the timer
