@@ -75,7 +75,7 @@ public final class HeldLock {
    * if the lock is released first. After a loss, the holder should stop its work. If the lock was
    * lost because no renewal was confirmed in time, and the holder's process was not paused, the
    * holder has a short time to do so before the lock is granted again: about a tenth of the lock's
-   * time to live.
+   * time to live, or more.
    *
    * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. A callback may block, which
    * delays only the other callbacks of this lock.

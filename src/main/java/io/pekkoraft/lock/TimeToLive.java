@@ -34,9 +34,9 @@ record TimeToLive(Duration duration, double maxClockDrift) {
   static final Duration MIN = Duration.ofSeconds(3);
 
   /**
-   * The maximum time to live. It is also the period after a restore from a backup in which no lock
-   * is granted, because the restored group does not know the locks that were granted after the
-   * backup, and must wait for them to expire. A future version that lowers the maximum must not
+   * The maximum time to live. It is also the period after a restore from a backup in which normally
+   * no lock is granted, because the restored group does not know the locks that were granted after
+   * the backup, and must wait for them to expire. A future version that lowers the maximum must not
    * shorten that period, because locks granted by an older version may last this long.
    */
   static final Duration MAX = Duration.ofMinutes(2);

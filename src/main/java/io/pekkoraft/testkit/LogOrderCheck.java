@@ -57,7 +57,7 @@ final class LogOrderCheck {
    * Creates a check against the commands in {@code log}.
    *
    * @param keyOf maps a command or query to a key of the test's choice, such as the id of the item
-   *     that it accesses. The key is used only to shorten the failure report. That report omits a
+   *     that it accesses. The key is used only to filter the failure report. That report omits a
    *     client's command if its key differs from the key of the offending request
    */
   LogOrderCheck(ReplayedLog log, Function<Object, ?> keyOf) {

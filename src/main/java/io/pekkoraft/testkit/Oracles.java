@@ -417,9 +417,9 @@ final class Oracles {
   }
 
   /**
-   * Reports that a part of the effect of {@code command} cannot be serialized or is too large. The
-   * effect is what the state machine returns when it handles the command. The run fails unless
-   * {@link #tolerateUnserializableEffects} was called.
+   * Reports that a part of the effect of {@code command} cannot be serialized or deserialized, or
+   * is too large. The effect is what the state machine returns when it handles the command. The run
+   * fails unless {@link #tolerateUnserializableEffects} was called.
    *
    * <p>An effect can publish values to the state machine's subscribers. A real group would normally
    * lose these values if one of them cannot be serialized or if they are too large. An effect can

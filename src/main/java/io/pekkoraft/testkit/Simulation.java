@@ -132,9 +132,9 @@ public final class Simulation {
   }
 
   /**
-   * Adds the same check as {@link #linearizable()}, with a shorter failure report. The report lists
-   * only the commands that have the same key as the offending request, and the commands that timers
-   * have fired.
+   * Adds the same check as {@link #linearizable()}, with a failure report that concentrates on one
+   * key. The report lists only commands that have the same key as the offending request, and
+   * commands that timers have fired.
    *
    * @param type the common type of all commands and queries that clients send
    * @param key returns the key of a command or query

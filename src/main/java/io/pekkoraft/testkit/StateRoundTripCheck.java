@@ -8,12 +8,12 @@ import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
  * Checks that a state machine's state survives a round trip through a snapshot: the state is
  * serialized and passed to {@link SnapshotFormat#verify}, which reads it back and may compare it
  * with the original. The test kit and the simulator run this check as the state changes, so that a
- * test finds a serialization bug even if it never takes a snapshot.
+ * test can find a serialization bug even if it never takes a snapshot.
  *
  * <p>A state that stays smaller than 4 KiB is checked after every change. After a larger state has
- * been checked, one change is skipped for every 4 KiB of its serialized size, so that a long test
- * does not take quadratic time. For example, after a state of 40 KiB has been checked, the next 10
- * changes are not checked.
+ * been checked, one change is normally skipped for every 4 KiB of its serialized size, so that a
+ * long test does not take quadratic time. For example, after a state of 40 KiB has been checked,
+ * the next 10 changes are normally not checked.
  */
 final class StateRoundTripCheck {
   private static final int BYTES_PER_SKIPPED_CHANGE = 4096;

@@ -99,8 +99,8 @@ final class Trace {
   }
 
   /**
-   * Records an event without creating its text, which would be too expensive for frequent events.
-   * The text is created only if {@link #lines} returns the event.
+   * Records an event without creating its text, to save time for frequent events. The text is
+   * created only if {@link #lines} returns the event.
    *
    * @param eventHash the value that is included in the hash instead of the text
    */

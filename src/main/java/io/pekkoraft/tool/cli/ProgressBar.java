@@ -39,7 +39,8 @@ final class ProgressBar implements PassRunner.Progress {
   }
 
   /**
-   * Draws the bar with the given progress, followed by a short text.
+   * Draws the bar with the given progress, followed by a short text. Nothing is drawn unless {@link
+   * #isShown} is true.
    *
    * @param fraction the completed part of the work, from 0 to 1
    */

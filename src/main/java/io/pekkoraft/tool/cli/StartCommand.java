@@ -5,8 +5,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The base class of the commands that start a server in this process, {@code demo} and {@code
- * node}. Such a command returns when the server accepts requests, and the server keeps running. An
- * exception during startup is converted into a short error message.
+ * node}. Such a command returns when the server accepts requests, and the server keeps running. A
+ * runtime exception during startup is converted into an error message for the user.
  */
 abstract class StartCommand implements Runnable {
   private final String subject;

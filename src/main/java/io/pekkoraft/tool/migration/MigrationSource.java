@@ -5,7 +5,7 @@ package io.pekkoraft.tool.migration;
  * <em>target</em>). The import never modifies the source. To support a new kind of journal,
  * implement the simpler {@link RowSource}.
  *
- * <p>An import may consist of several runs. The earlier runs copy while the old application is
+ * <p>An import may consist of several runs. The earlier runs can copy while the old application is
  * still working, and the <em>final run</em> copies the rest after the application has been stopped.
  * While the copy is incomplete, the target is marked as an unfinished import, which keeps the
  * application from starting on it.

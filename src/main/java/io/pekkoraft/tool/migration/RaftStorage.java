@@ -74,10 +74,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * the application is stopped, does not have to verify the rows of the earlier runs again.
  *
  * <p>This class also maintains the <em>mark</em>, a string that is stored in the event store while
- * an import is unfinished and that identifies this import. An application that started on a partial
- * copy would recover its entities without their latest events. {@link #guardDirectory} therefore
- * reflects the mark in a marker (an empty subdirectory) in the node's data directory, where the
- * node stores its data. The application does not start on a data directory with that marker.
+ * an import is unfinished and that normally identifies this import. An application that started on
+ * a partial copy would recover its entities without their latest events. {@link #guardDirectory}
+ * therefore reflects the mark in a marker (an empty subdirectory) in the node's data directory,
+ * where the node stores its data. The application does not start on a data directory with that
+ * marker.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;

@@ -297,9 +297,9 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns how many more whole zones may fail, in the worst case, without any group losing its
-   * quorum. A zone is a set of nodes that may fail together, such as a data center. Returns empty
-   * unless the node of every replica has a zone.
+   * Returns how many more whole zones may fail, in the worst case, while the healthy replicas of
+   * every group still form a quorum. A zone is a set of nodes that may fail together, such as a
+   * data center. Returns empty unless the node of every replica has a zone.
    */
   public Optional<Integer> toleratedZoneFailures() {
     var zones = new HashMap<String, String>();
@@ -318,9 +318,9 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns how many failure domains (nodes or zones) may fail without the group losing its quorum.
-   * The method assumes the worst case, in which the domains with the most healthy replicas fail
-   * first.
+   * Returns how many failure domains (nodes or zones) may fail while the group's healthy replicas
+   * still form a quorum. The method assumes the worst case, in which the domains with the most
+   * healthy replicas fail first.
    */
   private static int toleratedFailures(Group group, Function<Replica, String> failureDomain) {
     var healthy =

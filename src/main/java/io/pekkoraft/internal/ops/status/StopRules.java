@@ -65,8 +65,8 @@ public final class StopRules {
    *       not replace a missing replica of such a group, so the wait might never end.
    *   <li>This node already has a healthy replica of the group, so any remaining problem of the
    *       group is on another node.
-   *   <li>The group is healthy, with as many replicas as it is configured to have, even if that is
-   *       too few to tolerate the loss of a replica. Waiting would not add a replica.
+   *   <li>The group is healthy, with at least as many replicas as it is configured to have, even if
+   *       that is too few to tolerate the loss of a replica. Waiting would not add a replica.
    * </ul>
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {

@@ -21,8 +21,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Determines how deletions of events affect projections, for the projection status. Deleting an
- * event hides it from its entity at once. The store retains ("holds back") the event for the
- * projections that have not processed it yet, but only for a limited time, and then discards it.
+ * event hides it from its entity at once. The store normally retains ("holds back") the event for
+ * the projections that have not processed it yet, but only for a limited time, and then discards
+ * it.
  *
  * <p>One object serves one status request, and answers two questions about a projection:
  *

@@ -44,8 +44,9 @@ import org.apache.pekko.Done;
  * a rebuild started.
  *
  * <p>A projection stores its changed rows and its new offsets together, in a <em>commit</em>. A
- * commit that is too large for one Raft command is applied in several batches. Its remaining
- * batches are applied before any other write to the same projection: see {@link LargeChangeRules}.
+ * commit that is too large for one Raft command is normally applied in several batches. Its
+ * remaining batches are applied before any other write to the same projection: see {@link
+ * LargeChangeRules}.
  */
 public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
   /** The interface through which the writers of the event store call these rules. */

@@ -23,8 +23,8 @@ final class UnfilledTables implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(UnfilledTables.class);
 
   /**
-   * The maximum number of tables that are reported. The limit bounds the memory and the log output
-   * if an application has many view names, for example one per tenant.
+   * The approximate maximum number of tables that are reported. The limit bounds the memory and the
+   * log output if an application has many view names, for example one per tenant.
    */
   private static final int MAX_WARNINGS = 1000;
 

@@ -47,16 +47,16 @@ import scala.concurrent.ExecutionContextExecutor;
  * event store). A writer belongs to one <em>run</em> of a projection instance, which lasts from a
  * start of the instance until its next restart.
  *
- * <p>A <em>step</em> applies the handler, normally to one envelope. The writer combines as many
- * steps as fit into one transaction, which stores the changed rows and the offsets atomically, and
- * commits one transaction at a time. Transactions are optimistic. For example, if two instances
+ * <p>A <em>step</em> applies the handler, normally to one envelope. The writer normally combines as
+ * many steps as fit into one transaction, which stores the changed rows and the offsets atomically.
+ * It commits one transaction at a time. Transactions are optimistic. For example, if two instances
  * increment the same row concurrently, the event store rejects the second commit as a conflict, and
  * that instance's writer runs its steps again on the new value.
  *
- * <p>The handler reads from rows that the transaction has loaded into memory. A call of the handler
- * that reads any other row is discarded. The writer then loads the missing rows of many steps
- * together, and calls the handler again (see {@link RowBuffer}). After a few discarded calls for
- * one step, the next call instead blocks until its rows are loaded.
+ * <p>The handler reads from rows that the transaction has loaded into memory or has changed. A call
+ * of the handler that reads any other row is discarded. The writer then loads the missing rows of
+ * many steps together, and calls the handler again (see {@link RowBuffer}). After a few discarded
+ * calls for one step, the next call instead blocks until its rows are loaded.
  *
  * <p>The writer also performs the <em>backfill</em>, which adds the existing rows to a newly
  * declared index.

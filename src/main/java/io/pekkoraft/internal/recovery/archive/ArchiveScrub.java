@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The <em>scrub</em> periodically verifies the archive (the continuous backup), so that bit rot is
  * found before a restore needs the affected data. It reads the <em>base backups</em>, which are
- * full backups, and the numbered <em>segments</em>, each a stored object that holds a few seconds
- * of writes. The other periodic checks are not enough: the {@link MissingObjectCheck} relies on
- * names and sizes to detect damage, and a restore drill (a test restore) normally does not read the
- * older base backups.
+ * full backups, and the numbered <em>segments</em>, each a stored object that normally holds a few
+ * seconds of writes. The other periodic checks are not enough: the {@link MissingObjectCheck}
+ * relies on names and sizes to detect damage, and a restore drill (a test restore) normally does
+ * not read the older base backups.
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments up to the next backup, in the same way as a
@@ -26,9 +26,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * It records its {@link Progress} in the {@link ArchiveCatalog}, so that another node can continue
  * the pass when it becomes the archiver (the node that writes the archive).
  *
- * <p>If a base backup is damaged, a restore can start from an older backup, but nothing can replace
- * the segments after the newest base backup. A <em>short pass</em> therefore normally reads only
- * those segments, on each day between two full passes. This class is not thread-safe.
+ * <p>If a base backup is damaged, a restore can normally start from an older backup, but nothing
+ * can replace the segments after the newest base backup. A <em>short pass</em> therefore normally
+ * reads only those segments, on each day between two full passes. This class is not thread-safe.
  */
 final class ArchiveScrub {
   static final int SEGMENTS_PER_RUN = 250;

@@ -748,7 +748,7 @@ final class Archiver implements BackgroundJob {
    *
    * <p>This call also shortens the ownership check, which may otherwise wait for a while to see
    * whether another cluster is uploading. From this call until this node next confirms a segment,
-   * the check skips that wait, unless a new segment has already appeared during the wait.
+   * the check normally skips that wait.
    */
   void hurry() {
     mailbox.execute(
@@ -759,12 +759,14 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Starts a round as soon as possible, like {@link #hurry}, and returns its outcome. If another
-   * node is the archiver, the round also asks that node to start a round.
+   * Starts a round as soon as possible, like {@link #hurry}. If another node is the archiver, the
+   * round also asks that node to start a round.
    *
-   * @return a future with a confirmed catalog whose segments contain all writes that were
-   *     acknowledged before this call. The future fails if the round fails, or if this node does
-   *     not write a segment in that round
+   * @return a future with a confirmed catalog that ends after all writes that were acknowledged
+   *     before this call, which may take several rounds. The segments contain these writes, except
+   *     those that were skipped because the archive is new or has a gap (see {@link
+   *     UploadPlanner}). The future fails if one of the rounds fails, or if this node does not
+   *     write a segment in it
    */
   CompletableFuture<ArchiveCatalog> catchUp() {
     return request(

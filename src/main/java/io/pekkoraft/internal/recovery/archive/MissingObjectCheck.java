@@ -18,9 +18,9 @@ import java.util.function.LongSupplier;
  * check, the archive's status would still report that point in time as restorable.
  *
  * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
- * weekly. This task therefore looks at names and sizes, and passes only suspicious segments to the
- * {@link DamageCheck}, which reads an object and records its loss. This task also notices when an
- * operator has put a lost object back.
+ * weekly. This task therefore looks at names and sizes. Of the segments, it passes only the
+ * suspicious ones to the {@link DamageCheck}, which reads an object and records its loss. This task
+ * also notices when an operator has put a lost object back.
  *
  * <p>This class is not thread-safe.
  */

@@ -5,9 +5,9 @@ import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.Optional;
 
 /**
- * Writes and reads <em>notes</em>: small objects in the backup archive which record that an
- * operator has run a certain command. These commands leave no trace in the archive's segments (the
- * numbered objects that contain the writes). A standby is a copy of the data that follows the
+ * Writes and reads <em>notes</em>: small objects in the backup archive which normally record that
+ * an operator has run a certain command. These commands leave no trace in the archive's segments
+ * (the numbered objects that contain the writes). A standby is a copy of the data that follows the
  * archive. It reads only the archive, so without the notes it would never learn of the commands.
  *
  * <p>A <em>promotion</em> turns a standby into a new cluster, and normally makes the former cluster

@@ -40,7 +40,7 @@ final class CallQueue {
    * The limit on the bytes of large writes that a node has in flight, divided evenly among the
    * event groups. The limit is low, because small writes queue behind these bytes on the
    * connection. A write that exceeds its group's share is still sent, but no further large write to
-   * that group follows until it has completed.
+   * that group follows while it is in flight.
    */
   private static final int NODE_LARGE_WRITE_BYTES = 2 << 20;
 

@@ -63,9 +63,9 @@ final class MultipartServer {
      * parts if they are large.
      *
      * @param reserve reserves memory for a stored value of the given size in bytes, such as a
-     *     snapshot that the reply will contain. The handler calls this function before reading a
-     *     large value. The function may throw {@link Overloaded} if the value is larger than one
-     *     part and no memory is free
+     *     snapshot that the reply will contain. The handler normally calls this function before
+     *     reading a large value. The function may throw {@link Overloaded} if the value is larger
+     *     than one part and no memory is free
      * @param earlierParts sends results that are ready early to the caller, ahead of the returned
      *     reply, which then contains only the remaining results. These messages are not parts of a
      *     transfer. They are never split, so they must be small

@@ -254,8 +254,8 @@ final class FeedCursor {
   }
 
   /**
-   * Fetches the next page, if it is needed, while the consumer is still working. If memory is
-   * short, nothing is fetched, because the page could displace the pages of other readers.
+   * Normally fetches the next page, if it is needed, while the consumer is still working. If memory
+   * is short, nothing is fetched, because the page could displace the pages of other readers.
    */
   void readAhead() {
     if (readers.budget.isAmple()) {

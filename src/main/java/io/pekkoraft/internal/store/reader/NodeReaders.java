@@ -86,7 +86,7 @@ public final class NodeReaders {
   private void watchGroups() {
     var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / layout.count());
     // Add one per group, because the response to the group's watch can contain entries too, and so
-    // needs as much memory as a fetch.
+    // can need about as much memory as a fetch.
     budget.divideAmong(layout.count() * (fetches + 1));
     largeFetches = new FetchQueue(1);
     groups =

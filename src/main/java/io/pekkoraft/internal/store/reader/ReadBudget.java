@@ -72,8 +72,8 @@ final class ReadBudget {
 
   /**
    * Marks a reader as the most recently used, and drops the buffers of the least recently used
-   * readers until the budget is met. Call this method after the reader has delivered what it can,
-   * so that the reader makes progress however small the budget is.
+   * readers while the budget is exceeded. Call this method after the reader has delivered what it
+   * can, so that the reader makes progress however small the budget is.
    */
   void usedBy(FeedReader reader) {
     holders.remove(reader);

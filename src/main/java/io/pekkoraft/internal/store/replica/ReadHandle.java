@@ -67,7 +67,7 @@ public interface ReadHandle {
 
   /**
    * Reserves memory for a large value that is stored in pieces under several keys, before the
-   * caller joins the pieces. A handle that limits the memory of reads throws an exception if the
+   * caller joins the pieces. A handle that limits the memory of reads may throw an exception if the
    * memory is not available now. The default implementation does nothing.
    *
    * @param bytes the size of the whole value

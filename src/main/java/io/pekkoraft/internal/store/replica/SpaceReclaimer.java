@@ -20,9 +20,9 @@ final class SpaceReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
 
   /**
-   * The pause after a compaction for deleted data lasts at least this many times as long as that
-   * compaction. While the disk has enough space, the pauses limit these compactions to about 1% of
-   * the time.
+   * The pause after a round of compactions for deleted data normally lasts at least this many times
+   * as long as that round. While the disk has enough space, the pauses limit these compactions to
+   * about 1% of the time.
    */
   private static final int PAUSE_FACTOR = 100;
 

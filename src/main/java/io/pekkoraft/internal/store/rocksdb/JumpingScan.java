@@ -58,7 +58,7 @@ final class JumpingScan {
   /**
    * Visits the next key, regardless of how many tombstones precede it, and reports the part of the
    * span before that key as empty to {@link EmptyRanges}. Returns the span that remains after that
-   * key. If there is no further key, the scan is marked as finished.
+   * key. If there is no further key, the scan ends.
    */
   private Span passTombstones(Span span) {
     if (span.isEmpty()) {

@@ -13,7 +13,7 @@ import org.rocksdb.WriteBufferManager;
  * written. If idle databases held full buffers, a busy database would therefore write a tiny SST
  * file for each batch. To prevent this, each database is limited to a {@link Share}, and the shares
  * are sized so that their sum stays below the budget. A share has a minimum size, however, so the
- * sum can exceed the budget if there are very many databases.
+ * sum can exceed the budget if there are many databases.
  */
 final class SharedMemory implements AutoCloseable {
   private static final long MAX_BUFFER_BYTES = 64 << 20;

@@ -40,9 +40,9 @@ final class BacklogScanner {
 
   /**
    * The maximum number of calls of {@link IndexScan#step} in one search. After many keys have been
-   * removed, RocksDB must skip their tombstones one by one until it compacts them. Each call gives
-   * up after a limited number of consecutive tombstones, so this constant limits the time spent on
-   * them.
+   * removed, RocksDB must skip their tombstones one by one until it compacts them. A call normally
+   * gives up after a limited number of consecutive tombstones, so this constant limits the time
+   * spent on them.
    */
   private static final int MAX_STEPS = 192;
 

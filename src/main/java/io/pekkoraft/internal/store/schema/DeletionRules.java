@@ -55,8 +55,8 @@ import org.jspecify.annotations.Nullable;
  * recorded in {@link RemovalMarks} instead, which apply only to projections that started before the
  * removal.
  *
- * <p>A <em>repair</em> is an administrative change of the entity's history, such as replacing an
- * event or resetting the sequence numbers. A repair raises the {@link RepairFence}, which then
+ * <p>A <em>repair</em> is an administrative change of the entity's history that raises the {@link
+ * RepairFence}, such as replacing an event or resetting the sequence numbers. The fence then
  * normally rejects snapshots and deletions from senders that read the entity before the repair.
  *
  * <p>An event or durable state has <em>dependent keys</em>, which are deleted with it: its entries
@@ -260,10 +260,10 @@ final class DeletionRules {
       }
       write(change);
       if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
-        // Raise the repair fence too, so that an actor that recovered before this deletion cannot
-        // save a snapshot. The entity's tombstone rejects only snapshots with a lower sequence
-        // number. The actor's sequence number may be at or above the tombstone, for example if the
-        // actor stores its events in another journal.
+        // Raise the repair fence too, so that an actor that recovered before this deletion normally
+        // cannot save a snapshot. The entity's tombstone rejects only snapshots with a lower
+        // sequence number. The actor's sequence number may be at or above the tombstone, for
+        // example if the actor stores its events in another journal.
         RepairFence.raise(keys, change);
       }
       return head.highest();

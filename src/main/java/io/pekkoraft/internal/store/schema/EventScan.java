@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
 final class EventScan {
   /**
    * The maximum number of events that are read with individual lookups instead of a scan. Lookups
-   * are cheaper for so few events, because a scan cannot use RocksDB's Bloom filters.
+   * are normally cheaper for so few events, because a scan cannot use RocksDB's Bloom filters.
    */
   private static final int MAX_LOOKUPS = 2;
 

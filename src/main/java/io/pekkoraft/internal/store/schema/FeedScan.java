@@ -38,9 +38,9 @@ import java.util.TreeMap;
  * <p>The index may also list <em>hidden</em> events, which this reader must not see (see {@link
  * #isHidden}). For example, the keys of a deleted event may remain until a background
  * <em>sweep</em> drops them. The <em>head record</em> of a persistence id ({@link EntityHead})
- * tells which of its events are completely written and which are deleted. Each persistence id with
- * hidden events also has a <em>mark</em>, which is a key that flags an unfinished write or deleted
- * events that have not been swept (see {@link Keys}).
+ * tells which of its events are completely written and which are deleted. A persistence id with
+ * hidden events normally also has a <em>mark</em>, which is a key that flags an unfinished write or
+ * deleted events that have not been swept (see {@link Keys}).
  */
 final class FeedScan {
   /**
@@ -264,13 +264,14 @@ final class FeedScan {
    *
    * <ul>
    *   <li>The event belongs to a large write that is only partly stored (see {@link StagedKeys}).
-   *   <li>The event is deleted, and the reader does not read as a projection. A projection still
-   *       receives deleted events until they are swept, so that it does not miss them if it lags
-   *       behind.
+   *   <li>The event is deleted, and the reader does not read as a projection. A projection normally
+   *       still receives deleted events until they are swept, so that it does not miss them if it
+   *       lags behind.
    *   <li>The event's whole entity was deleted by a <em>removal</em>, such as the command {@code
-   *       delete-entity}, and the reader is a projection that started later, without any earlier
-   *       results. Some of the entity's events may already have been swept, and the projection must
-   *       not build its state from the remaining events alone (see {@link EntityRemoval}).
+   *       delete-entity}, and the reader is a projection that started later to read this tag or
+   *       entity type from scratch. Some of the entity's events may already have been swept, and
+   *       the projection must not build its state from the remaining events alone (see {@link
+   *       EntityRemoval}).
    * </ul>
    */
   private boolean isHidden(Reference reference) {

@@ -5,7 +5,7 @@ import java.util.function.BiPredicate;
 
 /**
  * Reads the entries that a {@link FeedIndex} has for one name, such as a tag, in offset order and
- * in steps of bounded cost.
+ * in steps.
  *
  * <p>After a large deletion, an index may contain a long run of deleted keys, which RocksDB has to
  * skip one by one until they are compacted. To avoid blocking the calling thread, a step gives up

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
 /**
  * Builds and parses the keys under which an event group (a Raft group that stores a share of the
  * event store's entities) stores its data. An instance builds the keys of one persistence id, and
- * the static members cover the other keys.
+ * the static members cover other keys.
  *
  * <p>The first byte of a key is a letter that identifies its kind. Numbers are big-endian, so that
  * they sort by value, and {@code ~} marks a number whose bits are inverted, so that the highest
@@ -49,8 +49,8 @@ import java.util.zip.CRC32C;
  * <b>Deletions.</b> A deletion hides data, and a <em>sweep</em> drops its keys, in the same write
  * or later in the background. The sweep <em>holds</em> (keeps) deleted events that a projection has
  * not processed yet, but normally only until their deletion reaches a certain age. To determine
- * that age, the hold mark lists the id's deletions whose events are not swept yet, each with its
- * offset.
+ * that age, the hold mark lists the id's deletions whose events are not swept yet, normally each
+ * with its offset.
  *
  * <p>A <em>removal</em> is a deletion of a whole entity after which projections that start from
  * scratch ignore the entity. The field "removal" is the offset of that deletion, and "tombstone" is

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the keys that one batch of writes deletes, up to a size limit. A deletion may involve
- * more keys than fit into one Raft command, so the caller offers records until the batch is full,
- * and leaves the rest for later batches. A record is one stored key with its value, such as an
- * event or a snapshot. It is deleted together with the dependent keys that the caller offers with
- * it, such as its index entries or the pieces of a large payload.
+ * Collects the keys that one batch of writes deletes, normally up to a size limit. A deletion may
+ * involve more keys than fit into one Raft command, so the caller offers records until the batch is
+ * full, and leaves the rest for later batches. A record is one stored key with its value, such as
+ * an event or a snapshot. It is deleted together with the dependent keys that the caller offers
+ * with it, such as its index entries or the pieces of a large payload.
  */
 public final class KeysToDelete {
   private static final int MAX_KEY_BYTES = 32 << 10;

@@ -81,11 +81,11 @@ public final class RequestRules {
    * least one request is decided. The method stops early once it has read about 1 MiB, which limits
    * both the memory that it holds and the time for which it occupies its thread.
    *
-   * @param isOnlyGroup true if the event store has only this group. Deleted events are hidden at
-   *     once, but normally stay in the database while a projection still has to process them. With
-   *     a single group, the read handle shows the progress of all projections, so a deletion can
-   *     immediately remove the events that no projection needs. With several groups, a background
-   *     task removes the events later
+   * @param isOnlyGroup true if the event store has only this group. Deleted events are hidden from
+   *     their entity at once, but normally stay in the database while a projection still has to
+   *     process them. With a single group, the read handle shows the progress of all projections,
+   *     so a deletion can immediately remove the events that no projection needs. With several
+   *     groups, a background task normally removes the events later
    * @param reservations returns, for the index of a request, the callback that reserves memory
    *     before that request reads a large value; see {@link ReadHandle#reserve}
    */

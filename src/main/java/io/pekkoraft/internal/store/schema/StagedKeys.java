@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  *
  * <p>This class collects the <em>staged</em> keys, which no reader can see before the last step.
  * These are events above the highest sequence number in the id's head record ({@link EntityHead}),
- * the index entries through which queries find such events, and the pieces of large payloads
- * ({@link Blob}s). For example, a large append writes its events in several steps, and the last
+ * the index entries through which queries find such events, and the pieces of {@link Blob}s, such
+ * as large payloads. For example, a large append writes its events in several steps, and the last
  * step makes them visible by updating the head record.
  *
  * <p>If a change needs several steps, the first step writes a <em>staging mark</em>, which records

@@ -163,8 +163,8 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
    *
    * @param micros the time in microseconds since 1970
    * @return the bound, or 0 if the bias is below {@link Offsets#BIAS_STEP_MICROS} (20 s). Only
-   *     whole steps of 20 s persist in a bias. A smaller bias disappears as the time catches up
-   *     with the offsets, so the time itself is a sufficient bound
+   *     whole steps of 20 s persist in a bias. A smaller bias normally disappears as the time
+   *     catches up with the offsets, so the time itself is a sufficient bound
    */
   public long boundAt(long micros) {
     return bias < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + bias + PRECISION_MICROS);

@@ -30,12 +30,13 @@ import java.util.Optional;
  *     above both
  * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
  *     The new writer must write them before anything else
- * @param unswept the ids whose deleted data is hidden from readers, but has too many keys for the
- *     earlier batches to have removed them all. The new writer starts a {@link Sweep} for each id
- *     to continue removing these keys
+ * @param unswept the ids that have unfinished background work, for example because their deleted
+ *     data has too many keys for the earlier batches to have removed them all. The new writer
+ *     starts a {@link Sweep} for each id to continue that work
  * @param holdsEvents whether the group still stores any deleted events, including those that cannot
- *     be removed yet. Deleted events are kept for a limited time if a projection has not processed
- *     them (see {@link HeldEvents}), so the new writer must check later whether it can remove them
+ *     be removed yet. Deleted events are normally kept for a limited time if a projection has not
+ *     processed them (see {@link HeldEvents}), so the new writer must check later whether it can
+ *     remove them
  * @param fenced the nodes whose requests the group rejects because they have been evicted from the
  *     cluster
  * @param timeMark the record of how the group's offsets currently map to times, if there is one

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the progress of the {@link Scrub} and saves it in a file, so that a scrub pass can
  * continue after a restart. A pass is one background verification of all the node's stored data.
- * The position consists of the checks that the current pass has not completed yet, and of the
- * progress of the checks of each replica.
+ * The position includes the checks that the current pass has not completed yet, and the progress of
+ * the checks of each replica.
  *
  * <p>If the saved position is lost or outdated, the scrub merely reads some data again. Not
  * thread-safe; the methods may block.

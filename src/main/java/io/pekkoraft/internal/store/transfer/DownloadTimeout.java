@@ -22,17 +22,18 @@ import java.time.Duration;
  * <ul>
  *   <li>When a download has been failing for this long, it reports the problem and keeps trying. It
  *       also lets another download run, although a node normally runs only one at a time.
- *   <li>When the local replica has received the requested data, the download stays available for
- *       this long after the peer's last request, because a leader may still offer a newer snapshot.
+ *   <li>When the local replica has received the requested data, the download normally stays
+ *       available for this long after the peer's last request, because a leader may still offer a
+ *       newer snapshot.
  * </ul>
  *
  * In two situations, the timeout is always {@link #MAX}:
  *
  * <ul>
- *   <li>When the peer stops requesting the data before the replica has received it, the download
- *       waits this long for another request, and then discards the copied files.
- *   <li>When the disk is too small, the download waits this long for free space, and then starts a
- *       new attempt.
+ *   <li>When the peer stops requesting the data before the replica has received it, a download with
+ *       an unfinished copy waits this long for another request, and then discards the copied files.
+ *   <li>When the disk is too small, the download waits up to this long for free space, and then
+ *       starts a new attempt.
  * </ul>
  *
  * {@link ReplyTimeout} decides when a single request to the source counts as lost and is retried.

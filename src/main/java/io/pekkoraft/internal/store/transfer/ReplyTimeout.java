@@ -26,10 +26,10 @@ final class ReplyTimeout implements CheckpointService.Limit {
   static final Duration MIN = Duration.ofSeconds(3);
 
   /**
-   * The factor by which the timeout exceeds the latency of a reply. A retry normally first reopens
-   * the source's checkpoint (the snapshot of its files). That request is usually answered quickly
-   * and then halves the timeout, so the factor must be large enough to leave a margin for the slow
-   * request that follows.
+   * The minimum factor by which the timeout exceeds the latency of the last reply. A retry normally
+   * first reopens the source's checkpoint (the snapshot of its files). That request is usually
+   * answered quickly and then halves the timeout, so the factor must be large enough to leave a
+   * margin for the slow request that follows.
    */
   private static final int MARGIN = 4;
 

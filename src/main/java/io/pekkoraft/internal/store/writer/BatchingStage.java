@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 
 /**
  * Groups waiting items, such as requests that need a read of the store, so that one asynchronous
- * operation serves many of them. Only a few operations may be in flight at a time. The items that
- * arrive in the meantime share the next operation, so the groups grow with the load and no timer is
- * needed.
+ * operation serves many of them. Only a limited number of operations may be in flight at a time.
+ * The items that arrive in the meantime share the next operation, so the groups grow with the load
+ * and no timer is needed.
  */
 final class BatchingStage<T> {
   /**

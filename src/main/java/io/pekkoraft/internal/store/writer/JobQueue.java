@@ -111,7 +111,8 @@ final class JobQueue {
    * Adds the request of a reader that waits for a view (a read model that a projection fills) to
    * catch up, or rejects it if too many readers are waiting. The error is deliberately not {@link
    * Overloaded}. After that error, the client would retry the request, and would also back off with
-   * its other queries. These include the queries that the view needs in order to catch up.
+   * its other queries to this group. These may include the queries that the view needs in order to
+   * catch up.
    */
   private void offerWait(WriterRequest job) {
     if (budget.tryAddWaitingReader()) {

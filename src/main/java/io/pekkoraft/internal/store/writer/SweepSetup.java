@@ -32,7 +32,8 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   /**
    * Returns the pause before a sweeper's next round, in which the sweeper examines each persistence
    * id that has retained events. The pause grows with the number of persistence ids that the last
-   * round examined but could not sweep, so that retaining many events for a long time costs little.
+   * round examined but could not sweep (up to a limit), so that retaining many events for a long
+   * time costs little.
    */
   Duration pauseAfter(long keptIds) {
     return Collections.min(

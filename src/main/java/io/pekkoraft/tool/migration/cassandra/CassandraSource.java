@@ -87,10 +87,11 @@ public final class CassandraSource implements RowSource {
    * <p>A running application writes an event to the journal before it copies the event to {@code
    * tag_views}. It usually saves a snapshot before it records a deletion, and it records the
    * deletion before it removes the events from the journal. The tables are read in the opposite
-   * order, so they appear consistent although the application may still be writing. An event that
-   * was found in {@code tag_views} is also found in the journal, unless it was deleted. If an event
-   * is missing from the journal because it was deleted, the metadata table shows that deletion. A
-   * snapshot that the entity saved before the deletion is found too, if it still exists.
+   * order, because the application may still be writing. An event that was found in {@code
+   * tag_views} is then normally also found in the journal, unless it was deleted. If an event is
+   * missing from the journal because it was deleted, the metadata table normally shows that
+   * deletion. A snapshot that the entity saved before the deletion is found too, if it still
+   * exists.
    */
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {

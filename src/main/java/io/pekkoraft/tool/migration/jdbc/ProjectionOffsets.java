@@ -19,9 +19,9 @@ import java.util.function.BinaryOperator;
  * Reads and translates the offsets of projections, so that the projections can continue after
  * {@link CopyToJdbc} has copied the event store into PostgreSQL.
  *
- * <p>The copy gives most events new, much lower offsets (see {@link OffsetRenumbering}). A
- * projection that kept its old offset would be far ahead of the JDBC tables, and would skip all
- * later events.
+ * <p>The copy normally gives most events new, much lower offsets (see {@link OffsetRenumbering}). A
+ * projection that kept its old offset would then be far ahead of the JDBC tables, and would skip
+ * all later events.
  *
  * @param table the name of the offset table of {@code JdbcProjection} in the target database, or
  *     empty if no offset table is to be read or written

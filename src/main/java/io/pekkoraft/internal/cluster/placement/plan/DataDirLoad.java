@@ -8,9 +8,9 @@ import java.util.TreeSet;
 
 /**
  * The mutable bookkeeping of {@link MovePlanner} for one data directory, that is, for the storage
- * of one node. It records which replicas the directory will have once the moves in progress and the
- * newly planned moves have completed. The planner compares these loads to choose the source and the
- * target of the next move.
+ * of one node. It records which replicas of the planner's groups the directory will have once the
+ * moves in progress and the newly planned moves have completed. The planner compares these loads to
+ * choose the source and the target of the next move.
  */
 final class DataDirLoad {
   final int number;

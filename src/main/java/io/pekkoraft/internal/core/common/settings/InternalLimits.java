@@ -58,9 +58,9 @@ import java.util.function.BiFunction;
  *     peers must first open their journals, and a new group waits for all its nodes
  * @param maxSubscribers the maximum number of subscriptions of an actor system. A subscriber
  *     receives the values that a state machine publishes. The subscriber sends polls, which wait at
- *     a peer for new values. The same number also limits the waiting polls: a peer at which that
- *     many polls are waiting rejects new subscriptions
- * @param subscriptionTimeout how long a subscription stays active while no peer answers its polls
+ *     a peer for new values. A peer also rejects new subscriptions while at least this many polls
+ *     are waiting there
+ * @param subscriptionTimeout how long a subscription stays active while no peer serves its polls
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
  * @param stateCheckInterval how often the peers compare the states of their state machines while
  *     commands arrive
@@ -259,8 +259,8 @@ public record InternalLimits(
    * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). The WAL holds
    *     the Raft logs of the node's peers as Pekko Persistence events. With larger segments, writes
    *     wait longer while the WAL reclaims the space of deleted events. The WAL normally occupies
-   *     at most twice the size of the events that are not deleted, plus 11 segments (8 spare files
-   *     that are kept for reuse, and 3 segments that are being written or await cleaning)
+   *     at most twice the size of the events that are not deleted, plus 11 segments (8 of which are
+   *     spare files that are kept for reuse)
    * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
    *     metrics
    * @param shutdownTimeout how long a node that is shutting down continues to answer the requests

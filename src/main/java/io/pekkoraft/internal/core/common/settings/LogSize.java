@@ -6,11 +6,11 @@ import com.typesafe.config.ConfigValueFactory;
 /**
  * The two size limits of a peer's log whose settings accept the value {@code auto}.
  *
- * <p>For most groups, {@code auto} stands for a default size per group. The exception is the event
- * store, which holds the data of the library's replicated journal and spreads the entities over its
- * Raft groups. The fewer groups it has, the more writes each group receives. For these groups,
- * {@code auto} therefore stands for an equal share of a larger amount, if that share exceeds the
- * default; see {@link #sharedAmong}.
+ * <p>For most groups, {@code auto} stands for a default size per group. The main exception is the
+ * event store, which holds the data of the library's replicated journal and spreads the entities
+ * over its Raft groups. The fewer groups it has, the more writes each group receives. For these
+ * groups, {@code auto} therefore stands for an equal share of a larger amount, if that share
+ * exceeds the default; see {@link #sharedAmong}.
  */
 public enum LogSize {
   /**
@@ -23,7 +23,7 @@ public enum LogSize {
   /**
    * The maximum size of the log in memory. It also determines how far a follower can lag before its
    * entries must be read from the leader's disk. With {@code auto}, a peer outside the event store
-   * raises this limit if its snapshot is large.
+   * normally raises this limit if its snapshot is large.
    */
   MAX("snapshots.max-log-size", 128L << 20, 2L << 30);
 

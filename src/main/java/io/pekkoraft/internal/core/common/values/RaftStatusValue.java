@@ -105,11 +105,11 @@ public record RaftStatusValue(
   /**
    * Returns the number of entries that a follower has not acknowledged to its leader.
    *
-   * <p>The match index is 0 until the follower has acknowledged an entry in the leader's term, for
-   * example while the follower's node is down. In that case the result is the number of entries in
-   * the leader's log. The leader's last index alone could be far too large, because a log need not
-   * start at index 1. For example, a group that is restored from a backup may start at an index in
-   * the trillions; see {@code NewStart}.
+   * <p>The match index is 0 until the follower has acknowledged some part of the log during the
+   * leader's term, for example while the follower's node is down. In that case the result is the
+   * number of entries in the leader's log. The leader's last index alone could be far too large,
+   * because a log need not start at index 1. For example, a group that is restored from a backup
+   * may start at an index in the trillions; see {@code NewStart}.
    */
   public static long lagOf(FollowerStatus follower, RaftStatus leader) {
     var match = follower.matchIndex().value();

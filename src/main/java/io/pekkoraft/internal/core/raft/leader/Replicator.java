@@ -30,8 +30,8 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
  * further entries without waiting for a reply (thesis §10.2.2).
  *
  * <p>New entries are collected in batches. Each batch is <em>staged</em>, which means that it is
- * added to the next write to the leader's journal, which stores the log on the leader's own disk.
- * The batch is sent to the followers without waiting for that write (thesis §10.2.1).
+ * queued for a write to the leader's journal, which stores the log on the leader's own disk. The
+ * batch is sent to the followers without waiting for that write (thesis §10.2.1).
  *
  * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
  * no longer in memory receives entries that are read from the journal, or a snapshot ({@link

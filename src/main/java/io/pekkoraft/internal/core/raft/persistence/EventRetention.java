@@ -35,7 +35,7 @@ final class EventRetention {
    * The sequence number of the oldest event whose entries were all truncated since the last
    * compaction, or {@code Long.MAX_VALUE} if there is no such event. A replay still needs this
    * event, because it repeats every append and truncation in order. Without the entries of this
-   * event, the log would be too short for the events that follow it.
+   * event, the log could be too short for the events that follow it.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 

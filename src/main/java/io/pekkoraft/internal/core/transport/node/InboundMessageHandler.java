@@ -244,9 +244,9 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Delivers one message out of a coalesced batch, in which another node has combined the
-   * heartbeats and heartbeat replies of many groups. If the message is a heartbeat, it is also
-   * recorded, so that the peer's reply may be coalesced too.
+   * Delivers one message out of a coalesced batch, in which another node has combined several
+   * heartbeats or heartbeat replies, normally of different groups. If the message is a heartbeat,
+   * it is also recorded, so that the peer's reply may be coalesced too.
    */
   private void deliverCoalesced(PeerDelivery delivery) {
     var from = senderOf(delivery);

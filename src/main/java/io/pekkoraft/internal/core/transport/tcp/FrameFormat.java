@@ -66,7 +66,7 @@ final class FrameFormat {
 
   /**
    * Writes a bulk reply directly into a frame. This bypasses the {@link NodeMessageSerializer},
-   * which would make additional copies of the large content.
+   * which would make additional copies of the content, which can be large.
    */
   private static ByteBuf writeBulk(NodeMessage.Reply reply) {
     return finishFrame(

@@ -11,8 +11,8 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
 
 /**
  * Identifies a stream of messages within one TCP connection. The messages of a stream are sent in
- * order, but {@link SendQueue} interleaves different streams. For example, a large snapshot of one
- * Raft group does not block the log replication of another group.
+ * order, but {@link SendQueue} interleaves different streams. For example, the log replication of
+ * one Raft group does not have to wait until a large snapshot of another group has been sent.
  *
  * <p>Each group has one stream for its snapshot chunks and one for its log replication and other
  * Raft messages. Requests, replies, {@linkplain #BULK_REPLIES bulk replies} and control messages
@@ -47,8 +47,8 @@ record MessageStream(Kind kind, String group) {
    *
    * @param bytes the approximate size of the message's content, or 0 for a small, urgent message.
    *     The size matters only for a ping. A ping of size 0 is a control message. A ping with a size
-   *     above 0 is queued behind the requests, so its reply shows that the earlier requests are no
-   *     longer in transit
+   *     above 0 is queued behind the requests, so its reply normally shows that the earlier
+   *     requests are no longer in transit
    */
   static MessageStream of(NodeMessage message, int bytes) {
     if (message instanceof PeerDelivery delivery) {

@@ -74,7 +74,8 @@ public final class StateRoundTrips implements PeerFeature {
   private @Nullable AwaitedSnapshot awaited;
 
   /**
-   * A future snapshot that is expected to verify a state that is too large for a check in memory.
+   * A future snapshot that is expected to verify a state that could not be checked in memory,
+   * normally because it is too large.
    *
    * @param index the last entry that was applied to the unchecked state. The snapshot must include
    *     this entry

@@ -33,9 +33,9 @@ import org.slf4j.event.Level;
  *
  * <p>While a timer with a delay is pending, an idle leader therefore appends entries that carry
  * only a timestamp. The interval between them is a tenth of the timer's remaining delay, so that a
- * restart forgets only a small part of the wait. For example, a timer that is due in 100 s causes
- * an entry after 10 s. The interval is at least a second and at most a minute. Timers that are due
- * at an instant do not need these entries.
+ * restart normally forgets only a small part of the wait. For example, a timer that is due in 100 s
+ * causes an entry after 10 s. The interval is at least a second and at most a minute. Timers that
+ * are due at an instant do not need these entries.
  */
 public final class LeaderTimers implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckTimers();

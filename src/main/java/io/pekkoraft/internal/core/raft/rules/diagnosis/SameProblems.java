@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 
 /**
  * Merges identical problems from different groups into one problem that lists all affected groups.
- * A node runs peers of many groups, so a single fault, such as a full disk, would otherwise appear
- * once for each group in health and status reports.
+ * A node can run peers of many groups, so a single fault, such as a full disk, could otherwise
+ * appear once for each group in health and status reports.
  *
  * <p>Two problems are identical if they concern the same peer and nodes, and have the same text
  * apart from numbers of milliseconds or log entries.

@@ -65,8 +65,8 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      * that continues from the last timestamp in the log when a peer restarts (see {@code
      * ElapsedClock}). That peer does not count the time between the timestamp and the restart, so a
      * pending timer can fire that much later if the peer becomes the leader. To keep this time
-     * short, the leader appends such entries while a timer that was started with a delay is
-     * pending.
+     * short, an idle leader normally appends such entries while a timer that was started with a
+     * delay is pending.
      */
     CLOCK(9),
     /**

@@ -90,8 +90,9 @@ public final class CatchUpMonitor {
   }
 
   /**
-   * Restarts the timeout for progress. The leader calls this method while the new voter is waiting
-   * for work whose progress is not visible to {@link #check}, such as loading a large snapshot.
+   * Restarts the timeout for progress. The leader normally calls this method while the new voter is
+   * waiting for work whose progress is not visible to {@link #check}, such as loading a large
+   * snapshot.
    */
   public void keepWaiting(long now) {
     lastProgressNanos = now;

@@ -10,8 +10,8 @@ import java.util.TreeSet;
  * instead of immediately. A commit needs only a quorum, so the leader <em>defers</em> the voters
  * that had not yet acknowledged the latest committed entry when the leader committed it. A deferred
  * follower then writes one large batch to its disk instead of many small batches. For example, in a
- * group of three peers, the leader and the faster follower commit each entry, and the slower
- * follower receives the entries with each heartbeat.
+ * group of three peers, the leader and the faster follower normally commit each entry, and the
+ * slower follower receives the entries with each heartbeat.
  *
  * <p>If a follower in the fastest quorum stalls, or the leader's own disk stalls, a deferred
  * follower overtakes the stalled peer after the next heartbeat. The follower then takes part in the
