@@ -139,8 +139,8 @@ public final class RaftAdmin {
    *     If it fails with {@link RaftException.ChangeRefused}, nothing has changed, and the
    *     exception gives the reason. If it fails with {@link RaftException.OutcomeUnknown}, the
    *     change may have taken effect or may still do so, so check {@link #members()}
-   * @throws IllegalStateException if this is a machine group (a group that {@code ClusterRaft}
-   *     runs), because the library chooses the members of such a group
+   * @throws IllegalStateException if this is a machine group that was obtained from {@code
+   *     ClusterRaft}, because the library chooses the members of such a group
    */
   public CompletionStage<VersionedConfiguration> changeMembership(MembershipChange change) {
     requireNonNull(change, "change must not be null");

@@ -180,7 +180,7 @@ public final class RaftGroup {
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founding members or belongs to another node, the actor system has no remoting, the data
-   *     directory (where this node stores its data) belongs to another peer of the group, or the
+   *     directory (where this node stores its data) belongs to another founding member, or the
    *     machine's empty state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
@@ -661,11 +661,12 @@ public final class RaftGroup {
    * @return a future that completes when the deletion is durable, even if there was no data. It
    *     fails with the same errors as {@link #stop}, or with {@link RaftException.ChangeRefused}.
    *     The reason of that exception is {@code IN_PROGRESS} if other peers of the group or another
-   *     deletion are running in this actor system, and {@code FAILED} if the journal or the disk
-   *     has failed
+   *     deletion of it are running in this actor system, and {@code FAILED} if the journal or the
+   *     disk has failed
    * @throws IllegalArgumentException if this is a group of the event store (the library's
-   *     replicated journal), such as {@code events-0}, or a group that {@code ClusterRaft} runs.
-   *     Use {@code ClusterRaft.delete} to delete a group that {@code ClusterRaft} runs
+   *     replicated journal), such as {@code events-0}, or if this node knows that {@code
+   *     ClusterRaft} runs the group. Use {@code ClusterRaft.delete} to delete a group that {@code
+   *     ClusterRaft} runs
    */
   public CompletionStage<Done> delete() {
     var deletion = new GroupDeletion(admin.groupPeers(), admin.settings());

@@ -127,10 +127,11 @@ public final class View<R> {
    * corrects the projection's handler.
    *
    * <p>The version protects rows during a rolling deployment. A projection instance (the part of a
-   * projection that has one {@code ProjectionId}) with an older version fails when it reads or
-   * changes a row that a newer version has written, instead of overwriting the row and losing the
-   * new fields. The instance continues when its node runs the newer release. An instance with an
-   * older version also does not take part in a rebuild of the view. Readers ignore the version.
+   * projection that has one {@code ProjectionId}) with an older version normally fails when it
+   * reads or changes a row that a newer version has written, instead of overwriting the row and
+   * losing the new fields. The instance continues when its node runs the newer release. An instance
+   * with an older version also does not take part in a rebuild of the view. Readers ignore the
+   * version.
    *
    * <p>A projection normally fails to start if it declares the same version as the newest release
    * that has run, but different tables or fields. This check cannot detect a change inside an

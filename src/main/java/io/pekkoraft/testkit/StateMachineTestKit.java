@@ -124,11 +124,11 @@ public final class StateMachineTestKit<State> {
    * Applies a command, and returns its effect.
    *
    * @throws CommandFailed if the handler fails or its effect is rejected. In that case the command
-   *     has changed nothing
+   *     has normally changed nothing
    * @throws AssertionError if the command, a value in its effect or the new state does not survive
    *     serialization, or if the command would make a peer stop applying its log, for example
-   *     because the handler fails with an I/O error. A state of 4 KiB or more is checked only after
-   *     some of its changes
+   *     because the handler fails with an I/O error. Once the state has reached 4 KiB, it may be
+   *     checked only after some of its changes
    */
   // A handler replies with the result type that the command declares.
   @SuppressWarnings("unchecked")

@@ -71,11 +71,11 @@ public final class ClusterRaft implements Extension {
    *     requests to change the membership or to start or stop peers, and {@link RaftGroup#stop}
    *     does nothing
    * @throws IllegalArgumentException if the name is invalid or belongs to a group that the
-   *     application has spawned itself, or if this is a storing node and a trial snapshot of the
-   *     state machine's empty state cannot be written and read back
-   * @throws IllegalStateException if this node has already initialized the name, or if its
-   *     configuration includes none of {@code pekko-raft-cluster}, {@code pekko-raft} and {@code
-   *     pekko-raft-persistence}
+   *     application has spawned itself on this node, or if this is a storing node and a trial
+   *     snapshot of the state machine's empty state cannot be written and read back
+   * @throws IllegalStateException if this node has already initialized the name. The exception is
+   *     normally also thrown if the node's configuration includes none of {@code
+   *     pekko-raft-cluster}, {@code pekko-raft} and {@code pekko-raft-persistence}
    */
   public RaftGroup init(String name, Supplier<? extends StateMachine<?>> machine) {
     return init(name, machine, RaftSettings.create(system));

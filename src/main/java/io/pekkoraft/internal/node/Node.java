@@ -132,9 +132,9 @@ public final class Node implements Extension {
    * write-ahead log is opened. If the start fails, the node reports that it is not ready, and every
    * call throws the same exception.
    *
-   * @throws IllegalArgumentException if a setting is invalid
-   * @throws IllegalStateException if the data directory is corrupt, has an incompatible format, or
-   *     was created in a different mode (single JVM or cluster)
+   * @throws RuntimeException if the start fails, for example because a setting is invalid, or
+   *     because the data directory is corrupt, has an incompatible format, or was created in a
+   *     different mode (single JVM or cluster)
    */
   public static Node get(ActorSystem<?> system) {
     try {

@@ -296,7 +296,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A request that the writer answers from its in-memory state. */
+  /**
+   * A request that the writer answers from its in-memory state. Only the pages of new entries that
+   * the reply to a {@link Watch} may include are read from the stored data.
+   */
   sealed interface WriterRead<R> extends EventRequest<R>
       permits Watch, SweepRequests.ReadHeld, WaitRequests.WatchWaits {
     /** Calls the method of {@code handler} that corresponds to this kind of request. */

@@ -52,7 +52,8 @@ public final class EventSourcedCleanup {
    * persistence ids of one tenant from those of other tenants.
    *
    * @param pluginId the configuration path of a replicated journal plugin of this library
-   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin
+   * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated
+   *     plugin
    */
   public EventSourcedCleanup(ClassicActorSystemProvider system, String pluginId) {
     this.store = PluginStore.of(system, pluginId);

@@ -50,7 +50,8 @@ public final class DurableStateCleanup {
    * separates the persistence ids of one tenant from those of other tenants.
    *
    * @param pluginId the configuration path of a replicated durable state plugin of this library
-   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin
+   * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated
+   *     plugin
    */
   public DurableStateCleanup(ClassicActorSystemProvider system, String pluginId) {
     this.cleanup = new io.pekkoraft.persistence.javadsl.DurableStateCleanup(system, pluginId);

@@ -83,8 +83,8 @@ public final class ViewReader<R> {
    * #awaitCurrent} then wait for the events of that namespace.
    *
    * @param pluginId the id of a plugin that uses that namespace
-   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin of
-   *     this library
+   * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated
+   *     plugin of this library
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {

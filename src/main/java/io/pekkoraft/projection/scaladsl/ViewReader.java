@@ -48,8 +48,8 @@ public final class ViewReader<R> {
    * {@link #awaitCurrent} then wait for the events of that namespace.
    *
    * @param pluginId the plugin id of the journal
-   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin of
-   *     this library
+   * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated
+   *     plugin of this library
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {

@@ -203,8 +203,8 @@ public final class Main implements Runnable {
      * Returns a copy of the arguments in which each argument that contains {@code U+FFFD} has been
      * decoded again from its original bytes.
      *
-     * @throws CommandException if the original bytes of such an argument are unavailable or are not
-     *     valid UTF-8
+     * @throws CommandException if such an argument cannot be decoded again, for example because its
+     *     bytes are not valid UTF-8
      */
     static String[] restore(String[] arguments) {
       return restore(arguments, Path.of("/proc/self/cmdline"));

@@ -67,10 +67,11 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
   /**
    * Returns the number of event groups (the Raft groups of the event store) in the directory.
    *
-   * @throws CommandException if the directory is damaged, or has no event store that was written
-   *     without a cluster. The exception is also thrown if the directory has data that the
-   *     conversion would leave behind: the application's own Raft groups, or events that persistent
-   *     actors have written directly to the journal in which the node's peers store their Raft logs
+   * @throws CommandException if the report shows damage, or if the directory has no event store
+   *     that was written without a cluster. The exception is also thrown if the directory has data
+   *     that the conversion would leave behind: the application's own Raft groups, or events that
+   *     persistent actors have written directly to the journal in which the node's peers store
+   *     their Raft logs
    */
   private int countEventGroups(DataVerifier.Report report) {
     if (!report.isIntact()) {

@@ -45,8 +45,8 @@ record ImportLog(
    * Returns the log of the earlier runs into the target if that log is still valid. Otherwise
    * returns a new log, provided that the target is empty or is marked as an unfinished import.
    *
-   * @throws IllegalStateException if the target contains data that an application may have written,
-   *     or if the log shows that the target contains a copy of a different source
+   * @throws IllegalStateException if a new log is needed but the target contains data and is not
+   *     marked, or if the log shows that the target contains a copy of a different source
    */
   static ImportLog of(DiskTables store, RaftStorage target, MigrationSource source) {
     var mark = target.mark();

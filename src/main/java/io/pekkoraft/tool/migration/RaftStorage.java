@@ -133,7 +133,7 @@ public final class RaftStorage {
    * is no such import.
    *
    * @throws IllegalStateException if this instance covers one namespace, and an import from a file
-   *     written by {@code ctl export}, which covers all namespaces, is unfinished
+   *     in the format of {@code ctl export}, which covers all namespaces, is unfinished
    */
   public Optional<String> mark() {
     CopyFailures.require(

@@ -40,8 +40,8 @@ public final class DowningConfigCheck {
    * Checks the configuration, and logs warnings for settings that are known to delay or prevent a
    * failover.
    *
-   * @throws IllegalArgumentException if a setting is invalid or unsafe, or if no downing provider
-   *     is configured
+   * @throws IllegalArgumentException if the check finds an invalid or unsafe setting, or if no
+   *     downing provider is configured
    */
   public static void run(Config config) {
     warnings(config).forEach(LOG::warn);

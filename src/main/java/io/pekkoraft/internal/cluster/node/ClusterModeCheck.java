@@ -32,8 +32,8 @@ final class ClusterModeCheck {
    * Checks that the configuration is consistent with either cluster mode or single-JVM mode. A
    * {@linkplain #isTestStore test store} is not checked.
    *
-   * @throws IllegalArgumentException if the configuration mixes the modes. The message explains how
-   *     to configure each mode
+   * @throws IllegalArgumentException if the check finds that the configuration mixes the modes. The
+   *     message explains how to configure each mode
    */
   static void run(ActorSystem<?> system) {
     var config = system.settings().config();

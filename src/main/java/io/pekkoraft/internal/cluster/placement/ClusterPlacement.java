@@ -72,7 +72,8 @@ public final class ClusterPlacement implements Placement {
    *
    * @throws IllegalArgumentException if a setting is invalid
    * @throws java.io.UncheckedIOException if the data directory cannot be read or written
-   * @throws IllegalStateException if a file in the data directory is corrupt
+   * @throws IllegalStateException if one of the {@link PlacementFiles} in the data directory is
+   *     corrupt
    */
   public ClusterPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this(

@@ -30,7 +30,8 @@ public final class MetricsExtension implements Extension {
    * Creates and starts the factory, so that an invalid setting is reported before any peer starts.
    *
    * @throws IllegalArgumentException if the factory that {@code pekko-raft.monitoring.metrics}
-   *     selects cannot be created, or a setting of the factory is invalid
+   *     selects cannot be created, or a setting of the factory has the right type but an invalid
+   *     value
    */
   static void initialize(ActorSystem<?> system) {
     ID.apply(system);

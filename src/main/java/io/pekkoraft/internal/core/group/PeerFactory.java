@@ -173,8 +173,8 @@ public final class PeerFactory {
    * <p>The result is always empty for a peer that is not a founding member. The earlier group may
    * still be running on other nodes, and such a peer is allowed to join it again.
    *
-   * @throws IllegalStateException if a deletion of the group was started on this node but has not
-   *     finished
+   * @throws IllegalStateException if this node has recorded a deletion of the group that has
+   *     started but not finished
    */
   private static Optional<DeletedGroup> deletedGroup(
       String group, Configuration founders, PeerSettings settings) {
@@ -313,7 +313,8 @@ public final class PeerFactory {
    * {@code ClusterRaft} places on the nodes), for example while the deletion is running.
    *
    * @throws IllegalArgumentException if the name is invalid, is reserved for the event store (this
-   *     library's replicated Pekko Persistence journal), or belongs to a machine group
+   *     library's replicated Pekko Persistence journal), or is known in this actor system to belong
+   *     to a machine group
    */
   static void requireDeletable(ActorSystem<?> system, String group) {
     GROUP_NAME.require(group);

@@ -377,8 +377,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * <p>A starting peer registers itself before it checks for a deletion, and this method sets the
    * mark before it checks for peers. If the two race, at least one of them is therefore rejected.
    *
-   * @throws ChangeRefused if a peer of the group is running or is waiting to be restarted, or if
-   *     the group is already being deleted
+   * @throws ChangeRefused if a peer of the group is running or is waiting to be restarted by a
+   *     {@link GroupGuardian}, or if the group is already being deleted
    */
   void beginDeletion(String group) {
     if (!deletions.add(group)) {

@@ -55,7 +55,10 @@ public interface PeerLocator {
     return false;
   }
 
-  /** Returns all nodes that may run peers. */
+  /**
+   * Returns the nodes that may run peers, as far as this locator currently knows them. The result
+   * need not include this node.
+   */
   Set<Address> nodes();
 
   /** Returns the nodes that may send requests to this node even if they run no peers. */

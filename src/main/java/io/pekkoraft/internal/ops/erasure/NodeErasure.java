@@ -46,7 +46,7 @@ public final class NodeErasure implements Extension {
   /**
    * Returns the extension of the given actor system.
    *
-   * @throws IllegalArgumentException if the setting {@code erase-within} is invalid
+   * @throws IllegalArgumentException if the setting {@code erase-within} is too short
    */
   public static NodeErasure get(ActorSystem<?> system) {
     return ID.apply(system);

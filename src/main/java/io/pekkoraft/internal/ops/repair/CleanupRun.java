@@ -149,8 +149,8 @@ public final class CleanupRun {
    * preview is skipped.
    *
    * @param versions the version that the preview reported for each entity, by persistence id
-   * @throws OutcomeUnknown if the call has failed, but some or all of the changes may have been
-   *     made
+   * @throws OutcomeUnknown if, for example, a request to the store has failed, but some or all of
+   *     the changes may have been made
    */
   public RepairReport apply(Map<String, String> versions) {
     var consequences = new RepairImpact(system, store);

@@ -30,7 +30,8 @@ import java.util.List;
 record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   /**
    * Checks that the instance keeps all entity types that its slices have been read with. It may add
-   * an entity type, but not to slices that it takes over from another instance.
+   * an entity type, but not to slices that it takes over from another instance. The check applies
+   * to offsets of the type {@code Sequence}.
    *
    * @throws SequenceConflict if the instance would continue reading slices with fewer entity types
    *     than they have been read with, or if it would take slices over from another instance and
@@ -101,15 +102,15 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   }
 
   /**
-   * Checks that the offset of an instance that adds an entity type has not advanced since the
-   * instance started. The instance will skip all events of the added type up to its current offset.
-   * When the instance starts, it therefore verifies that this is safe, for example because there
-   * are no such events. If the offset has advanced since then, the instance could miss events of
-   * that type.
+   * Checks that the offset of an instance that adds an entity type (see {@link
+   * SliceHandover#addsType}) has not advanced since the instance started. The instance will skip
+   * all events of the added type up to its current offset. When the instance starts, it therefore
+   * verifies that this is safe, for example because there are no such events. If the offset has
+   * advanced since then, the instance could miss events of that type.
    *
    * @param checkedTo the offset that the instance had at the time of that verification
-   * @throws SequenceConflict if another execution of the same instance, for example on a node with
-   *     the previous release, has advanced the offset since then
+   * @throws SequenceConflict if the offset has advanced since then, for example because the same
+   *     instance is still running on a node with the previous release
    */
   void requireAddedTypesChecked(long checkedTo) {
     if (SliceHandover.addsType(state, key, sources)

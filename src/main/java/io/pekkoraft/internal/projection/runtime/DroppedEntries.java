@@ -168,8 +168,8 @@ final class DroppedEntries {
     }
 
     /**
-     * The phase that waits until a query reads an entry, or until a search in the store finds an
-     * unprocessed entry.
+     * The phase that waits for an entry that needs a check. Either a query has read that entry, or
+     * a search in the store has found it.
      */
     Behavior<Message> idle() {
       return inAnyPhase(

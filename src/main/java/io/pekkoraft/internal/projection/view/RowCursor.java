@@ -29,7 +29,7 @@ public record RowCursor(RowRange range, OptionalLong clearedIn) {
    * query has a token.
    *
    * @throws IllegalArgumentException if the page token is malformed, or was issued for a different
-   *     table, index or sort direction
+   *     sort direction, index id or table name. The token does not identify the view
    */
   public static RowCursor of(ViewQuery<?, ?> query) {
     return of(query.parts().table().name(), query);

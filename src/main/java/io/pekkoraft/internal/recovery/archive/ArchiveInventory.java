@@ -71,9 +71,9 @@ record ArchiveInventory(
   /**
    * Records which archive generations have expired. An {@link ArchiveGeneration} is a folder with
    * the segments and base backups of one period, and expires as a whole. The invariant is {@code
-   * deletedBelow <= below}. The generations between the two numbers are in their grace period: they
-   * have been removed from the catalog, but their files may still exist, so that a running restore
-   * can finish.
+   * deletedBelow <= below}. The generations between the two numbers have been removed from the
+   * catalog, but their files may still exist. The files are deleted only after a grace period,
+   * which gives a running restore time to finish.
    *
    * @param below the generations with a lower number have been removed from the catalog
    * @param deletedBelow the generations with a lower number have also been deleted from the archive

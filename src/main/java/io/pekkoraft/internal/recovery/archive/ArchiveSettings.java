@@ -64,7 +64,7 @@ public record ArchiveSettings(
    * Reads and validates the archive settings of an actor system. Returns empty if the archive is
    * disabled.
    *
-   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalArgumentException if the location is invalid, or a duration is too short
    * @throws IllegalStateException if the location is in S3 and the AWS SDK is not on the class path
    */
   public static Optional<ArchiveSettings> of(ActorSystem<?> system) {

@@ -71,7 +71,8 @@ public final class BackupWriter {
    *
    * @param source opens the stream of frames. It is called only after the directory has been found
    *     to be usable
-   * @throws BackupException if the directory already contains data, or if the backup fails
+   * @throws BackupException if the directory already contains data, or if reading the frames or
+   *     writing the files fails
    * @throws CancellationException if the backup is canceled
    */
   public BackupInfo write(Supplier<InputStream> source) {

@@ -80,7 +80,8 @@ public final class GroupRewrite {
    *
    * @param progress receives byte counts that add up to {@link BackupDirectory#bytesOfGroup} if the
    *     group is needed. The callback may block to slow down the copy, or throw to abort it
-   * @throws io.pekkoraft.admin.backup.BackupException if the backup is corrupt or incomplete
+   * @throws io.pekkoraft.admin.backup.BackupException if a file that is read from the backup is
+   *     corrupt or missing
    */
   public void fill(BackupDirectory backup, int source, LongConsumer progress) {
     if (keepsGroups()) {

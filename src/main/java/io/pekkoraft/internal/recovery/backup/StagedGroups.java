@@ -123,7 +123,7 @@ public final class StagedGroups implements AutoCloseable {
    *
    * @param progress is called with the number of bytes after each read from a checkpoint file, and
    *     once for all batches together. It may block to slow the restore down, or throw to cancel it
-   * @throws BackupException if a file of the backup is corrupt
+   * @throws BackupException if a file that is read from the backup is corrupt
    * @throws StorageEngine.Damaged if the checkpoint and the batches do not belong together
    */
   public void fill(BackupDirectory backup, int group, LongConsumer progress) {

@@ -176,7 +176,8 @@ final class StandbyDirectory implements AutoCloseable {
    *
    * @param run the id of the {@link LocalRestore} that uses the directory, if any; see {@link
    *     Standby.Options#run}
-   * @throws BackupException if the directory contains other data, or another process is using it
+   * @throws BackupException if the directory contains other data, or if it is unfinished and
+   *     another process is using it
    */
   StandbyDirectory(
       Path directory,

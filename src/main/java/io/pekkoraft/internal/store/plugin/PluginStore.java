@@ -59,8 +59,8 @@ public final class PluginStore implements ApplicationValues {
    * Creates an instance for the plugin with the given id, for code outside the plugin that works on
    * the plugin's data.
    *
-   * @throws IllegalArgumentException if {@code pluginId} is not the id of one of this library's
-   *     replicated plugins
+   * @throws IllegalArgumentException if the configuration section {@code pluginId} is missing, or
+   *     does not define one of this library's replicated plugins
    */
   public static PluginStore of(ClassicActorSystemProvider system, String pluginId) {
     var config = system.classicSystem().settings().config();

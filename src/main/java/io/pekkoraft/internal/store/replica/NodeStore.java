@@ -146,7 +146,8 @@ public final class NodeStore implements Extension, AutoCloseable {
    * Locks the store's directory and opens all replicas immediately instead of on first use, so that
    * errors are reported to the caller. This method blocks.
    *
-   * @throws StoreException if the directory cannot be locked or a replica cannot be opened
+   * @throws StoreException if another actor system has locked the directory, or a replica cannot be
+   *     opened
    */
   public void open() {
     StoreException.translating(() -> files().claim(directory()));

@@ -111,8 +111,8 @@ public final class EntityCopy {
    * @param tombstone the highest sequence number that the request expects the id to have in the
    *     target event store. Deleting a whole entity uses up a sequence number, as an event does, so
    *     the highest number of a deleted entity is normally that of its deletion
-   * @throws SequenceConflict if the snapshot is ahead of the stored events, which means that the
-   *     entity keeps its events in another journal
+   * @throws SequenceConflict if the snapshot is ahead of the stored events, which normally means
+   *     that the entity keeps its events in another journal
    */
   public Undelete undelete(long tombstone) {
     var head = EntityHead.read(data, id);

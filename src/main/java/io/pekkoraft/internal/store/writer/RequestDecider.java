@@ -25,8 +25,8 @@ import java.util.function.Consumer;
  *
  * <p>Some requests, including most appends, need only the {@link EntityHead} (head record) of their
  * persistence id, which holds its sequence numbers. If that record is cached, such a request is
- * decided immediately. A {@link WriterRead} is also decided immediately, because it asks only for
- * state that the writer keeps in memory. For the remaining requests, another thread makes the
+ * decided immediately. A {@link WriterRead} is also decided immediately, because the decision needs
+ * only state that the writer keeps in memory. For the remaining requests, another thread makes the
  * decision on the stored data (see {@link StoreReads}), and the decision returns to the actor as a
  * message.
  */

@@ -72,8 +72,8 @@ public final class JdbcStorage {
    *
    * @param names a map from default names in {@link #TABLES} to the names that the application uses
    *     instead, as they are written in SQL
-   * @throws IllegalStateException if the database is unreachable or is not PostgreSQL, or if an
-   *     existing table lacks a required column of the plugin's current schema
+   * @throws IllegalStateException if the database is unreachable, if its URL is not a PostgreSQL
+   *     URL, or if an existing table lacks a required column of the plugin's current schema
    */
   public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
     this.database = database;

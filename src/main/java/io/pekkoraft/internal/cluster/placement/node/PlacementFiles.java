@@ -45,8 +45,8 @@ public final class PlacementFiles implements PlacementStorage {
    * Opens the placement files in the given directory.
    *
    * @param directory a subdirectory of the data directory. It is created if it does not exist
-   * @throws IllegalStateException if the data directory has an unsupported format, or was written
-   *     by an application that ran without a cluster
+   * @throws IllegalStateException if the data directory has an unsupported format, or is marked as
+   *     belonging to an application that runs without a cluster
    * @throws UncheckedIOException if the directory cannot be created
    */
   public static PlacementFiles in(String directory) {

@@ -73,7 +73,7 @@ public record QuorumRecovery(
    * groups can be recovered first. The operator must then run another recovery for that group.
    *
    * @throws IllegalStateException if a remaining replica of a group to be recovered does not
-   *     respond, or if no data directory is left
+   *     respond and nothing is known about its data, or if no data directory is left
    */
   public List<Choice> choices() {
     var withoutQuorum =

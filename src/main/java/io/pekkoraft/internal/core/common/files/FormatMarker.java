@@ -71,7 +71,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
    * @return the directory's marker, or empty if the directory does not exist or has neither a
    *     marker nor data
    * @throws IllegalStateException if the format version is not supported, if the marker is corrupt,
-   *     or if the directory has data but no marker
+   *     or if the directory has {@linkplain #DATA data} but no marker
    */
   public static synchronized Optional<FormatMarker> check(Path directory) {
     if (!Files.isDirectory(directory)) {

@@ -99,7 +99,7 @@ public final class DeclaredType {
    * Serializes a value as the declared type.
    *
    * @throws NotSerializableException if the value could not be read back, because the declared type
-   *     is {@code Object} or {@code value} is not an instance of it
+   *     is {@code Object} or {@code value} is not an instance of that type's raw class
    */
   public byte[] write(Object value) throws IOException {
     return writer.writeValueAsBytes(wrapped(value));

@@ -47,10 +47,10 @@ public final class UnknownSettingsCheck {
   private UnknownSettingsCheck() {}
 
   /**
-   * Checks that every key in the section {@code pekko-raft} is a known setting.
+   * Checks the section {@code pekko-raft} for keys that are not known settings.
    *
    * @param section the content of the section {@code pekko-raft}
-   * @throws IllegalArgumentException if there are unknown keys. The message lists all of them
+   * @throws IllegalArgumentException if the check finds unknown keys. The message lists all of them
    */
   public static void refuseInSection(Config section) {
     var unknown =

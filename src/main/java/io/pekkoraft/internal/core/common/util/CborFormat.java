@@ -53,7 +53,8 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
   /**
    * Decodes a record from {@code size} bytes that start at {@code offset}.
    *
-   * @throws IllegalArgumentException if the bytes have a different format version or are corrupt
+   * @throws IllegalArgumentException if the bytes have a different format version or are so corrupt
+   *     that they cannot be decoded
    */
   public T decode(byte[] bytes, int offset, int size) {
     if (size == 0) {

@@ -88,8 +88,8 @@ public record KeyType(List<ValueType> parts) {
    * Parses the leading parts of a key from the text form in which a person or an export file writes
    * them.
    *
-   * @throws IllegalArgumentException if there are too many parts, or if a part is not valid for its
-   *     type. The message does not contain the values
+   * @throws IllegalArgumentException if there are too many parts, or if a part cannot be parsed as
+   *     its type. The message does not contain the values
    */
   public List<Object> parseFirst(List<String> texts) {
     if (texts.size() > parts.size()) {

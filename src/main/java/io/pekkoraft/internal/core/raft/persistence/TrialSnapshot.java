@@ -24,8 +24,8 @@ public final class TrialSnapshot {
    * @param maxBytes the maximum size of a serialized state that is verified
    * @return the size of the serialized state in bytes, or empty if the size exceeds {@code
    *     maxBytes}
-   * @throws RoundTripException if the state cannot be written or read, or is read back as a
-   *     different state
+   * @throws RoundTripException if the state cannot be written, or the format finds that it cannot
+   *     be read or is read back as a different state
    */
   public static <S> OptionalLong verify(SnapshotFormat<S> format, S frozen, long maxBytes)
       throws RoundTripException {

@@ -68,9 +68,9 @@ final class Wal implements AutoCloseable {
    * @param onFailure called once, when the journal fails. All writes fail from then on
    * @throws WalException.NotOpened if another process or actor system has the directory open, or
    *     its files cannot be read or written
-   * @throws WalException.Damaged if acknowledged writes are missing. However, if {@code failed} is
-   *     empty and only the most recent writes are missing, the WAL may instead open and record the
-   *     loss (see {@link #lastLoss})
+   * @throws WalException.Damaged if this method finds that acknowledged writes are missing.
+   *     However, if {@code failed} is empty and only the most recent writes are missing, the WAL
+   *     may instead open and record the loss (see {@link #lastLoss})
    */
   static Wal open(
       WalSettings settings,

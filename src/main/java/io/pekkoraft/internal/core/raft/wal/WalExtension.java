@@ -164,9 +164,10 @@ public final class WalExtension implements Extension {
    * WAL is unusable.
    *
    * @throws WalException.NotOpened if the directory cannot be used
-   * @throws WalException.Damaged if acknowledged writes cannot be recovered. If only the newest
-   *     writes are missing, the WAL may instead open and record the loss (see {@link #lastLoss})
-   * @throws IllegalArgumentException if a setting is invalid
+   * @throws WalException.Damaged if the WAL finds that acknowledged writes cannot be recovered. If
+   *     only the newest writes are missing, the WAL may instead open and record the loss (see
+   *     {@link #lastLoss})
+   * @throws IllegalArgumentException if a setting has the right type but an invalid value
    */
   public static void open(ClassicActorSystemProvider system) {
     var extension = ID.get(system);

@@ -45,7 +45,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   /**
    * Reads the TCP settings from the configuration of an actor system.
    *
-   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalArgumentException if the port offset or the maximum frame size is out of range
    * @throws IllegalStateException if Netty is not on the class path
    */
   public static TcpSettings of(Config config) {

@@ -65,7 +65,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    * timeout, since the stage may consist of several requests. It uses a JDK timer, which does not
    * depend on the actor system.
    *
-   * @throws IllegalStateException if the entity was changed concurrently
+   * @throws IllegalStateException if the stage fails with a {@link SequenceConflict}, normally
+   *     because the entity was changed concurrently
    */
   public <R> R await(CompletionStage<R> requests) {
     try {

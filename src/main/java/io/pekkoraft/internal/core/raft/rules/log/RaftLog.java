@@ -192,8 +192,8 @@ public final class RaftLog {
    *
    * @param previous the position just before {@code batch}. The caller must have checked that this
    *     log {@link #contains} the position
-   * @throws SafetyViolation if an entry at or below the commit index conflicts. Raft guarantees
-   *     that this cannot happen, so the peer must stop
+   * @throws SafetyViolation if an entry in memory at or below the commit index conflicts. Raft
+   *     guarantees that this cannot happen, so the peer must stop
    */
   public Appended append(LogPosition previous, EntryBatch batch) {
     var alreadyInLog = 0;
