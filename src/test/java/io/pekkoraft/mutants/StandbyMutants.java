@@ -115,7 +115,13 @@ final class StandbyMutants {
             "a command revokes a promotion that another command relies on",
             ONE,
             Scenario.PROMOTION,
-            edit("internal/recovery/archive/ArchivedStops.java", "&& !isShared(id)", "")),
+            edit(
+                "internal/recovery/archive/ArchivedStops.java", "if (isShared(id))", "if (false)")),
+        mutant(
+            "a command removes a fence that a forced command has reported",
+            ONE,
+            Scenario.PROMOTION,
+            edit("internal/recovery/archive/ArchivedStops.java", "!isShared(id) &&", "")),
         mutant(
             "a forced promotion does not fence through a corrupt archive",
             ONE,

@@ -36,8 +36,9 @@ import java.util.stream.LongStream;
  *
  * Two {@code backup promote} commands may promote the same standby at the same time. The second
  * command then reuses the first command's promotion, and creates the ".shared" object. Normally, a
- * command revokes its promotion if it finds that the cluster has resumed. It must not do so if the
- * ".shared" object exists, because the second command may have succeeded.
+ * command revokes its promotion if it finds that the cluster has resumed. It leaves the object
+ * {@code promoted} in place if it finds the ".shared" object, because the second command may have
+ * succeeded.
  *
  * <p>The setting {@code archive.final-segment = off} makes a node ignore stops and promotions. An
  * operator uses it to reopen a closed node whose archive is lost.
@@ -139,15 +140,30 @@ public record ArchivedStops(Archive archive) {
     var claim =
         claimOf(standby).filter(it -> it.isOwn() && recorded.equals(Optional.of(it.promotion())));
     var hasWon = isStillTheEnd(end);
-    // Revoke the failed promotion, unless a second command may rely on it. Such a command first
-    // creates the ".shared" object and then checks the final segment. This code uses the opposite
-    // order: it has found the final segment invalid, and now looks for the ".shared" object. If
-    // that object is missing, a second command has yet to check the final segment, and will find it
-    // invalid too.
-    if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
-      revokePromotion();
+    if (!hasWon && claim.equals(Optional.of(new Claim(id, true)))) {
+      revokeUnlessShared(id);
     }
     return hasWon && claim.isPresent();
+  }
+
+  /**
+   * Revokes this command's promotion after the final segment has turned out to be invalid, unless a
+   * second command may rely on the promotion. Such a command first creates the ".shared" object,
+   * and then checks whether it can use the promotion. This method uses the opposite order, so at
+   * least one of the two commands notices the other.
+   */
+  private void revokeUnlessShared(String id) {
+    // If the ".shared" object is missing, a second command has yet to check the final segment, and
+    // will find it invalid too.
+    if (isShared(id)) {
+      return;
+    }
+    mark(nameOf(id, REVOKED));
+    // A command with --force continues without a final segment, but checks for the ".revoked"
+    // object. If it has missed that object, the former cluster must stay fenced.
+    if (!isShared(id) && promotion().equals(Optional.of(id))) {
+      archive.store().delete(PROMOTED);
+    }
   }
 
   /**

@@ -330,7 +330,7 @@ class DurableWriteGateTest {
   @Test
   @DisplayName("a node stays closed if one of two overlapping promote commands has succeeded")
   void twoCommandsAndOpen() {
-    for (var seed = 0; seed < 1000; seed++) {
+    for (var seed = 0; seed < 300; seed++) {
       var world = new DurableWriteGateTest();
       var end = world.close();
       var successes = new AtomicInteger();

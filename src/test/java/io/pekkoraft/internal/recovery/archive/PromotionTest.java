@@ -142,7 +142,42 @@ class PromotionTest extends StandbyFixture {
 
     assertThat(stops().promote(last, "own")).isFalse();
 
-    assertThat(stops().promotion()).isPresent();
+    assertThat(stops().claimOf("own")).isPresent();
+  }
+
+  @Test
+  @DisplayName("a command that has lost against `ctl open` keeps a fence that --force has reported")
+  void forcedDuringRevocation() {
+    var stop = stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+    var before = new TreeMap<>(store.objects);
+    var overlaps = true;
+    for (var access = 1; overlaps; access++) {
+      store.objects = new TreeMap<>(before);
+      var untilForced = new AtomicInteger(access);
+      var isFenceReported = new AtomicBoolean();
+      Runnable forceAtAccess =
+          () -> {
+            if (untilForced.decrementAndGet() == 0) {
+              stops().promoteByForce("own");
+              isFenceReported.set(stops().claimOf("own").isPresent());
+            }
+          };
+      during(
+          "createPromotion",
+          () -> {
+            stops().resume(stop);
+            store.hook = forceAtAccess;
+          });
+
+      assertThat(stops().promote(last, "own")).isFalse();
+      overlaps = untilForced.get() <= 0;
+      store.hook = () -> {};
+
+      if (isFenceReported.get()) {
+        assertThat(stops().promotion()).as("the fence, at access %d", access).isPresent();
+      }
+    }
   }
 
   @Test
