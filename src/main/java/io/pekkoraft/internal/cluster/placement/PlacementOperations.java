@@ -120,10 +120,10 @@ public final class PlacementOperations {
   }
 
   /**
-   * Returns how far a new replica has caught up, from 0 to 1. Once the replica has received part of
-   * a snapshot, the result is the progress of that transfer, because the replica applies no entries
-   * until the transfer is complete, which may take hours. Otherwise the result is the fraction of
-   * the log, up to {@link RaftStatus#catchUpTarget}, that the replica has applied.
+   * Returns how far a new replica has caught up, from 0 to 1. While the replica reports progress in
+   * receiving a snapshot, the result is the progress of that transfer, because the replica applies
+   * no entries until the transfer is complete, which may take hours. Otherwise the result is the
+   * fraction of the log, up to {@link RaftStatus#catchUpTarget}, that the replica has applied.
    */
   private static double catchUpProgress(RaftStatus peer) {
     if (peer.snapshotProgress() > 0) {

@@ -29,8 +29,8 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * The operations with which an operator handles nodes that have failed permanently. They can be
- * called on any node, and {@code PlacementAdmin} describes them in detail.
+ * The operations with which an operator handles nodes that have failed permanently. {@code
+ * PlacementAdmin} describes them in detail.
  *
  * <p>{@link #declareLost} marks a node's data directory as lost, so that its replicas are
  * re-created on other nodes. {@link #plan} and {@link #recover} perform a loss-of-quorum recovery:
@@ -165,12 +165,14 @@ public final class RecoveryOperations {
   /**
    * Applies a recovery that includes the placement group itself. That group cannot commit the
    * recovered table, so this node saves the table locally, and the other nodes receive it only by
-   * gossip.
+   * gossip. This works only if this node has a data directory, because a node without one neither
+   * saves nor passes on a table.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
     // Reject the plan if a reachable data directory has a newer table. The recovered table would
     // supersede that table (see SKIPPED_VERSIONS) without containing its changes. For example, the
-    // newer table may list a new group. The recovered table would lack that group, so the nodes
+    // newer table may list a new group that ClusterRaft runs. The recovered table would lack that
+    // group, so the nodes
     // would delete the group's replicas.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
