@@ -181,7 +181,8 @@ public final class ClusterPlacement implements Placement {
                 lastWrites,
                 outdatedReplicas,
                 actor,
-                setup.replicas()));
+                setup.replicas(),
+                ownDataDir.isPresent()));
   }
 
   @Override

@@ -38,7 +38,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * The operations with which an operator inspects and changes the placement of replicas in a
  * cluster, such as draining a node or changing the number of replicas. They can be called on any
- * node.
+ * node, except for a {@linkplain #recovery recovery} of the placement group, which needs a node
+ * with a data directory.
  *
  * <p>A change only updates the placement table, which records the nodes that hold the replicas of
  * each group. A Raft group called the placement group replicates the table. The placement driver,
@@ -58,6 +59,7 @@ public final class PlacementOperations {
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
   private final int configuredReplicas;
+  private final boolean hasDataDir;
 
   PlacementOperations(
       ActorSystem<?> system,
@@ -66,7 +68,8 @@ public final class PlacementOperations {
       LastWrites lastWrites,
       OutdatedReplicas outdatedReplicas,
       ActorRef<PlacementActor.Message> actor,
-      int configuredReplicas) {
+      int configuredReplicas,
+      boolean hasDataDir) {
     this.system = system;
     this.knownPlacement = knownPlacement;
     this.groups = groups;
@@ -75,6 +78,7 @@ public final class PlacementOperations {
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
     this.configuredReplicas = configuredReplicas;
+    this.hasDataDir = hasDataDir;
   }
 
   /**
@@ -346,7 +350,7 @@ public final class PlacementOperations {
 
   public RecoveryOperations recovery() {
     return new RecoveryOperations(
-        knownPlacement, groups, lastWrites, outdatedReplicas, this::applyLocally);
+        knownPlacement, groups, lastWrites, outdatedReplicas, hasDataDir, this::applyLocally);
   }
 
   FormatUpgrade upgrade() {

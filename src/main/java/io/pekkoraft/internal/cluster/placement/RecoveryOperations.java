@@ -53,6 +53,7 @@ public final class RecoveryOperations {
   private final LastWrites lastWrites;
   private final OutdatedReplicas outdatedReplicas;
   private final PlacementGroup placementGroup;
+  private final boolean hasDataDir;
   private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
 
   RecoveryOperations(
@@ -60,12 +61,14 @@ public final class RecoveryOperations {
       GroupClients groups,
       LastWrites lastWrites,
       OutdatedReplicas outdatedReplicas,
+      boolean hasDataDir,
       Function<PlacementTable, CompletionStage<Done>> applyLocally) {
     this.known = known;
     this.groups = groups;
     this.lastWrites = lastWrites;
     this.outdatedReplicas = outdatedReplicas;
     this.placementGroup = new PlacementGroup(groups);
+    this.hasDataDir = hasDataDir;
     this.applyLocally = applyLocally;
   }
 
@@ -169,6 +172,15 @@ public final class RecoveryOperations {
    * saves nor passes on a table.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
+    if (!hasDataDir) {
+      var remaining = new TreeSet<>(recovery.table().dataDirs().keySet());
+      remaining.removeAll(recovery.lost());
+      throw new IllegalStateException(
+          "This node has no data directory, so it can't save the recovered placement. Nothing was"
+              + " changed. Run `pekko-raft recover` with the address of one of the nodes "
+              + names(recovery.table(), remaining)
+              + ".");
+    }
     // Reject the plan if a reachable data directory has a newer table. The recovered table would
     // supersede that table (see SKIPPED_VERSIONS) without containing its changes. For example, the
     // newer table may list a new group that ClusterRaft runs. The recovered table would lack that

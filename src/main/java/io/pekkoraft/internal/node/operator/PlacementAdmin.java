@@ -13,7 +13,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Shows and controls the placement, which is the assignment of the replicas of Raft groups to
  * cluster nodes. These groups include those of the event store (the replicated journal). The admin
- * HTTP routes use this class. It works on any node of the cluster, and is thread-safe.
+ * HTTP routes use this class. It is thread-safe, and works on any node of the cluster, except that
+ * {@link #recover} may need a node with a data directory.
  *
  * <p>Replicas are moved to new nodes and away from lost nodes automatically. An operator can use
  * this class to intervene, for example to empty a node before removing it. A node normally counts
@@ -161,7 +162,9 @@ public final class PlacementAdmin {
    * @return a stage that completes when the decision is stored, which is shortly before the groups
    *     serve requests again. It fails in the same cases as {@link #planRecovery}. It also fails
    *     with an {@link IllegalArgumentException} if the plan is outdated, for example because
-   *     {@code planRecovery} would now return a different plan
+   *     {@code planRecovery} would now return a different plan, and with an {@link
+   *     IllegalStateException} if the plan includes the placement group but this node has no data
+   *     directory
    */
   public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
     return operations

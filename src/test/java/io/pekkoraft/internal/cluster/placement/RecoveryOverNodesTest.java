@@ -137,6 +137,29 @@ class RecoveryOverNodesTest {
 
   @Test
   @DisplayName(
+      "a node without a disk refuses to recover the placement group, whose table it can't save")
+  void nodeWithoutDisk() throws Exception {
+    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 1")) {
+      nodes.configure(ClusterNodes.LONG_LEASE);
+      nodes.startThree();
+      nodes.startWithoutDisk("web");
+      nodes.initAll();
+      var web = admin(nodes, "web");
+      awaitDataDirs(web, 3);
+      var lost = Set.of("n1", "n2");
+
+      nodes.kill("n1");
+      nodes.kill("n2");
+      var plan = awaitPlan(web, lost, any -> true);
+
+      assertThat(plan.groups()).map(RecoveryPlan.Group::name).contains(PlacementTable.GROUP);
+      assertThatThrownBy(() -> await(web.recover(lost, plan.id())))
+          .hasMessageContainingAll("has no data directory", "Nothing was changed", "[n3]");
+    }
+  }
+
+  @Test
+  @DisplayName(
       "when all journals have lost their ends, the groups continue with the newer data of the event"
           + " store")
   void allJournalsCut() throws Exception {
