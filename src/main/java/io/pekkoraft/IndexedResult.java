@@ -7,7 +7,8 @@ import java.util.Objects;
  * client that passes the highest index it has seen to {@link ReadConsistency#atLeast} never reads
  * an older state, whichever member of the Raft group answers.
  *
- * @param index the index of the last log entry that the state includes
+ * @param index the index of the last log entry that the state includes. For a command that was sent
+ *     again, the index may be that of the later attempt
  */
 public record IndexedResult<R>(R result, LogIndex index) {
   public IndexedResult {

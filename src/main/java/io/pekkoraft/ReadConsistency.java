@@ -77,9 +77,10 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * A read that sees at least everything that the same {@code RaftClient} has written or read
-   * before (read-your-writes and monotonic reads). Any peer can answer. Only a {@code RaftClient}
-   * supports this level; a peer or a {@code RaftGroup} treats it as {@link #follower()}.
+   * A read that sees at least everything that the same {@code RaftClient} has successfully written
+   * or read before (read-your-writes and monotonic reads). Any peer can answer. Only a {@code
+   * RaftClient} supports this level; a peer or a {@code RaftGroup} treats it as {@link
+   * #follower()}.
    */
   record Session() implements ReadConsistency {}
 

@@ -179,8 +179,8 @@ public record Problem(
     /** The leader has reached its limit of 16 384 commands that are waiting for a reply. */
     TOO_MANY_PENDING(Severity.ERROR),
     /**
-     * The leader of an event store group accepts only reads and requests that delete data, because
-     * it cannot form a quorum without a voter whose disk is full.
+     * The leader of an event store group rejects requests that add data, such as events, because it
+     * cannot form a quorum without a voter whose disk is full.
      */
     WRITES_REFUSED(Severity.ERROR),
     /** A follower and the leader have different states after applying the same entries. */
@@ -293,9 +293,10 @@ public record Problem(
     ARCHIVE(Severity.WARNING),
 
     /**
-     * A single replica occupies more than half of the space on its disk. Adding nodes does not make
-     * a replica smaller, because each replica holds all data of its Raft group. The event store
-     * needs larger disks, or more groups among which to divide its entities.
+     * A node has only one replica of the event store, and its data is already larger than the free
+     * space on its disk. Adding nodes does not make a replica smaller, because each replica holds
+     * all data of its Raft group. The event store needs larger disks, or more groups among which to
+     * divide its entities.
      */
     MORE_GROUPS_NEEDED(Severity.WARNING),
 
@@ -307,10 +308,10 @@ public record Problem(
     MACHINE_WAITING(Severity.WARNING),
 
     /**
-     * An instance of a projection has failed three times without making progress, or has reached
-     * its maximum number of restarts ({@code max-restarts}). The text of the problem names the
-     * instance, or gives the number of instances if there are several. It omits the exception,
-     * which may quote an event.
+     * An instance of a projection has failed three times without making progress, or has failed and
+     * will not be restarted, for example because it has reached {@code max-restarts}. The text of
+     * the problem names the instance, or gives the number of instances if there are several. It
+     * omits the exception, which may quote an event.
      */
     PROJECTION_FAILING(Severity.WARNING),
 
@@ -439,7 +440,7 @@ public record Problem(
 
   private String subject(PeerId id) {
     // Omit a node name that equals the peer id, because it would only repeat the id. The status
-    // uses the peer id as the name of a node whose real name it does not know.
+    // uses a peer id as the name of a node whose real name it does not know.
     var node = nodes.stream().filter(name -> !name.equals(id.value())).findFirst();
     var name = id + node.map(" on "::concat).orElse("");
     return groups.size() == 1

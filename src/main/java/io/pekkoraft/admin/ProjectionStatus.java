@@ -97,14 +97,14 @@ public record ProjectionStatus(
 
   /**
    * Describes the events that have been deleted but are retained on the disks ("held back") until a
-   * projection has processed them. Events are retained for at most half of {@code
-   * pekko-raft.event-store.erase-within}, the time within which deleted data must be removed from
-   * the disks. The other half is reserved for rewriting the files that contain the data. Each Raft
-   * group of the event store counts its retained events about once a second, and less often if
-   * there are many.
+   * projection has processed them. Unless a node has just started, events are retained for at most
+   * half of {@code pekko-raft.event-store.erase-within}, the time within which deleted data must be
+   * removed from the disks. The other half is reserved for rewriting the files that contain the
+   * data. Each Raft group of the event store counts its retained events about once a second, and
+   * less often if there are many.
    *
-   * @param events the number of retained events. If a deleted event of an entity is retained, the
-   *     count also includes that entity's later deleted events
+   * @param events the estimated number of retained events. If a deleted event of an entity is
+   *     retained, the count also includes that entity's later deleted events
    * @param since the time of the oldest deletion whose events are retained
    */
   public record HeldBack(long events, Instant since) {}
@@ -151,7 +151,8 @@ public record ProjectionStatus(
    *     store, the lag is the age of the oldest envelope that the instance has received and not
    *     completed. That age is reported as at least 1, so that 0 always means that nothing is
    *     waiting
-   * @param failuresInARow the number of failures since the instance last made progress
+   * @param failuresInARow the number of consecutive failures. The count is reset, for example, when
+   *     the instance makes progress or has been idle for about a minute
    * @param lastFailure the most recent failure of the instance. The failure is forgotten when the
    *     instance leaves its node
    */
@@ -191,11 +192,11 @@ public record ProjectionStatus(
    * the event store.
    *
    * @param text a description of the exception. The text may contain personal data, so it is empty
-   *     in an HTTP response that a client can obtain without the secret token for admin requests
+   *     in the response to {@code GET /raft/projections}, which requires no authorization
    * @param offset the offset of the envelope on which the handler failed, or of the event that
    *     cannot be deserialized. If the handler processes a group of envelopes, this is the offset
-   *     of the first envelope. The offset is empty for other failures, and in a response that
-   *     requires no admin token
+   *     of the first envelope. The offset is empty for other failures, and in the response to
+   *     {@code GET /raft/projections}
    */
   public record Failure(Instant time, Optional<String> text, Optional<String> offset) {}
 

@@ -74,9 +74,9 @@ public interface RaftStatus {
    * entries behind.
    *
    * <p>The target starts at the first commit index that a leader announces after the peer starts.
-   * It moves to a newly announced commit index only if the peer is far behind, which means more
-   * than 10,000 entries. If the peer's disk is full, any lag moves the target. Such a peer normally
-   * receives no further entries, so it must not count as caught up while it is behind.
+   * It moves to a newly announced commit index only if the peer is more than 10,000 entries behind,
+   * or if its disk is full. A peer with a full disk normally receives no further entries, so it
+   * must not count as caught up while it is behind.
    *
    * <p>While the peer receives a snapshot from its leader, the target is at least the index of that
    * snapshot. Until the peer knows that an entry of the current term is committed, it does not know

@@ -19,8 +19,8 @@ public interface RestoreResult {
 
   /**
    * The number of event groups (the Raft groups among which the event store's entities are
-   * divided), or 0 if there is no event store. This number does not have to be configured on the
-   * nodes.
+   * divided), or 0 if there is no event store. If there is an event store, set {@code
+   * pekko-raft.event-store.groups} to this number on all nodes.
    */
   int groups();
 

@@ -160,9 +160,9 @@ public class Health implements Extension {
    * reach a quorum, and a separate {@linkplain #require condition} is responsible for that problem.
    * The readiness and startup checks then ignore the peer.
    *
-   * <p>The library adds this condition ({@code QuorumCondition}) for the groups whose replicas it
-   * places on nodes automatically, such as those of the event store. The condition decides whether
-   * a missing quorum in these groups makes the node unready.
+   * <p>This applies to the groups whose replicas the library places on nodes automatically. The
+   * condition ({@code QuorumCondition}) checks only the groups that hold the event store's data, or
+   * the placement group if there is no event store.
    */
   private boolean isLeftToCondition(Explanation peer) {
     return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()

@@ -102,9 +102,10 @@ public final class ClusterRaft implements Extension {
    *
    * @return a stage that completes when the deletion has been stored, with true if the group
    *     existed. If this node or another reachable node has initialized the state machine, the
-   *     stage fails with an {@link IllegalArgumentException} and nothing is changed. It fails with
-   *     a {@link io.pekkoraft.RaftException} if the placement group, the Raft group that records
-   *     where the replicas are, has no quorum
+   *     stage fails with an {@link IllegalArgumentException} and nothing is changed. This check can
+   *     miss a very recent call of {@link #init}. The stage fails with a {@link
+   *     io.pekkoraft.RaftException} if the placement group, the Raft group that records where the
+   *     replicas are, has no quorum
    * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public CompletionStage<Boolean> delete(String name) {

@@ -376,7 +376,7 @@ public final class RaftStorage {
 
   /**
    * Stores rows with their original offsets, reads them back, and fails if the result differs from
-   * what was written.
+   * what was written. Offsets are compared only for events.
    *
    * @param rows the next rows of one persistence id, all of the same part (events, snapshots or
    *     durable state)

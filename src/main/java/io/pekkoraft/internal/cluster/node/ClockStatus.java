@@ -24,7 +24,8 @@ public record ClockStatus(
     Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
   /**
    * How long the node may be without a majority that agrees on the time before a fault is reported.
-   * A short period without a majority is normal while the nodes start.
+   * A short period without a majority is normal while the nodes start. The time before the clock is
+   * {@linkplain ClusterClock#isInitialized initialized} does not count.
    */
   private static final Duration WARN_AFTER = Duration.ofSeconds(30);
 

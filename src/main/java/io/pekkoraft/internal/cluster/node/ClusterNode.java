@@ -226,12 +226,12 @@ public final class ClusterNode {
   }
 
   /**
-   * Returns a stage that completes when this node has started. That is the case when the node has
-   * opened its data directory (if it has one), and either the leader of each of the event store's
-   * Raft groups has responded, or no further leader has responded for {@link #START_PATIENCE}. The
-   * stage fails with an {@link IllegalStateException} if the node is {@linkplain Placement#refused
-   * rejected} before then, for example because its data directory belongs to another cluster.
-   * Callbacks on the stage are allowed to block.
+   * Returns a stage that completes when this node has started. That is the case when the node knows
+   * the groups and their peers, has opened its data directory (if it has one), and either the
+   * leader of each of the event store's Raft groups has responded, or no further leader has
+   * responded for {@link #START_PATIENCE}. The stage fails if the node is {@linkplain
+   * Placement#refused rejected} before then, for example because its data directory belongs to
+   * another cluster. Callbacks on the stage are allowed to block.
    */
   public CompletionStage<Done> ready() {
     return ready;

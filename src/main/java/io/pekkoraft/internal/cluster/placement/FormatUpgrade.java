@@ -9,9 +9,11 @@ import java.util.function.Function;
  * Reports and raises the active format version, which is the version of the formats in which the
  * nodes store and send data. Thread-safe.
  *
- * <p>All nodes write the active version, whichever release of the library they run. An operator can
- * therefore roll back to the previous release until {@link #finalizeUpgrade} has activated the
- * newer format. The active version is stored in the {@link PlacementTable}.
+ * <p>All nodes write the active version, even if their release of the library supports a newer one.
+ * An operator can therefore roll back to a release that supports the active version, until {@link
+ * #finalizeUpgrade} has activated the newer format. The active version is stored in the {@link
+ * PlacementTable}, but a release that can no longer write the stored version immediately uses the
+ * oldest version that it can write.
  */
 public final class FormatUpgrade {
   private final PlacementGroup group;

@@ -163,7 +163,8 @@ public interface Placement {
    *       member with a data directory has not yet reported a table with the same id.
    *   <li>The placement table records neither this node nor its data directory yet, so an entity
    *       could come to run in two Pekko Clusters, as explained below. A directory that the table
-   *       marks as lost (no longer expected to return) does not count as recorded.
+   *       marks as lost (no longer expected to return) does not count as recorded. This reason
+   *       applies only with the library's downing provider.
    * </ul>
    *
    * The table records the members of the Pekko Cluster. Nodes that restart are no longer members,

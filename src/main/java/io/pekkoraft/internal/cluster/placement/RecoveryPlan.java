@@ -17,8 +17,8 @@ import java.util.Optional;
  * @param id identifies the plan. The operator passes the id to {@link RecoveryOperations#recover}
  *     to carry the plan out. The id changes when the lost data directories, the affected groups or
  *     the chosen replicas change
- * @param lostNodes the nodes whose data directories (the directories in which they store their
- *     replicas) must never be used again after the recovery
+ * @param lostNodes the nodes that have lost a data directory (in which a node stores its replicas).
+ *     The lost directories must never be used again after the recovery
  * @param groups the groups that can never elect a leader again, and that the recovery continues.
  *     All other groups stay unchanged
  */
@@ -40,8 +40,8 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
    *     index
    * @param lastWrite the timestamp of the last event or durable state that the replica knows to be
    *     committed. It is empty if there is no such write near the end of the replica's log, or if
-   *     the replica's node did not respond. Unless the replica is {@code damaged}, it has every
-   *     write to this group that was acknowledged before this time
+   *     the replica did not respond. Unless the replica is {@code damaged}, it has every write to
+   *     this group that was acknowledged before this time
    * @param damaged true if the chosen replica has itself lost data
    */
   public record Group(

@@ -40,7 +40,7 @@ record DeletionMarker(String group, ChecksummedFile file) {
    * @param id the id of the deleted group, whose peers may still run on other nodes. It is {@link
    *     GroupId#NONE} if the id is unknown, or if the group is assumed to have run entirely within
    *     this JVM
-   * @param highestNumber the highest term or log index of the deleted group that was stored on this
+   * @param highestNumber the highest term or log index of the deleted group that was found on this
    *     node. It is 0 in a file that version 0.3.0 wrote
    */
   record DeletedGroup(GroupId id, long highestNumber) {}

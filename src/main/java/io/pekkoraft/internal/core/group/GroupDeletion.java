@@ -152,8 +152,8 @@ public final class GroupDeletion {
 
   /**
    * Returns true if all founding members of the group have their data here, and this actor system
-   * has no connections to other nodes. The group is then assumed to have run entirely within this
-   * JVM, so the marker does not need the group's id.
+   * has not started a {@link RaftNode}, which connects it to other nodes. The group is then assumed
+   * to have run entirely within this JVM, so the marker does not need the group's id.
    */
   private boolean isOfOneJvm(PeerIdentity identity, List<PeerIdentity> local) {
     var founders = identity.initialConfiguration();

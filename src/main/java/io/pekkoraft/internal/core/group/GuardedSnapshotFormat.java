@@ -22,8 +22,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
    * Returns the wrapped snapshot format of a state machine, after testing that the format can write
-   * the empty state and read it back. Without this test, a faulty format would be noticed only at
-   * the first snapshot, which may be taken much later.
+   * the empty state and read it back. The test reveals a faulty format before the peer starts.
    *
    * @throws IllegalArgumentException if the empty state cannot be restored from a snapshot
    */

@@ -30,8 +30,7 @@ final class LocalManualTimePeers implements ManualTimePeers {
   private final Set<PeerKey> leaders;
 
   /**
-   * The peers of this actor system that are leaders, or that were leaders when they stopped. Each
-   * peer adds and removes only its own key.
+   * The peers of this actor system that are leaders. Each peer adds and removes only its own key.
    */
   private record Leaders(Set<PeerKey> peers) implements Extension {}
 

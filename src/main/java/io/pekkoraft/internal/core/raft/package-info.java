@@ -53,8 +53,8 @@
  *       functionality that neither the paper nor the thesis describes, such as state machine timers
  *       (commands that a state machine schedules for later) and the repair of lost data.
  *   <li>Heartbeat <em>rounds</em> and <em>leases</em>, which the leader uses to serve reads (thesis
- *       §6.4). A round is a set of heartbeats with the same number, and a lease is a follower's
- *       promise not to vote for a limited time.
+ *       §6.4). A round is a set of heartbeats with the same number, and the leader holds a lease
+ *       while a quorum has promised not to elect another peer.
  *   <li><em>Incarnations</em> and the check of each sender's incarnation. An incarnation identifies
  *       the life of a peer on one disk, so that the group can detect a peer that has lost its disk
  *       (thesis §3.8).

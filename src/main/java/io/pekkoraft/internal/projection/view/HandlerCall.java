@@ -87,8 +87,8 @@ public final class HandlerCall {
   }
 
   /**
-   * One unit of work in a transaction: the application's handler, bound to the envelope that it
-   * processes.
+   * One unit of work in a transaction: the application's handler, bound to the envelope or
+   * envelopes that it processes.
    */
   @FunctionalInterface
   public interface Step {

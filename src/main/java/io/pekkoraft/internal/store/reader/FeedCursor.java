@@ -372,8 +372,8 @@ final class FeedCursor {
    */
   FeedSubscription subscriptionAfter(long after) {
     // Request only half of maxPageBytes, so that the whole reply normally stays at about
-    // maxPageBytes. The writer adds this page if the other pages in the reply total less than
-    // maxBytes, and this page can add another maxBytes.
+    // maxPageBytes. The earlier pages in the reply may already total almost maxBytes, and this
+    // page can add another maxBytes.
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(

@@ -23,8 +23,8 @@ import java.util.Set;
  *     Raft group, and identifies each directory by a number
  * @param members the members that have neither failed nor been evicted, oldest first
  * @param links the cut links between those of these members that are up or joining
- * @param present the Pekko Cluster uid of each running node that has a data directory, by the
- *     number of that directory
+ * @param present the Pekko Cluster uid of each reachable node that has opened its data directory,
+ *     by the number of that directory
  */
 record CutLinks(
     PlacementTable table, List<MemberState> members, List<Link> links, Map<Integer, Long> present) {

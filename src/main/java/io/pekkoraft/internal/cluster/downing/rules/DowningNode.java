@@ -55,11 +55,11 @@ import java.util.stream.Collectors;
  *
  * <p>Any two quorums share a voter, so after step 3 the member cannot hold a lease from any quorum.
  * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are
- * two exceptions. First, a paused process cannot stop itself. Second, if a member refuses
- * connections, its process is by default assumed to have ended, and the member is downed without
- * waiting for its lease to expire. To cover these cases, the event store (this library's replicated
- * storage for Pekko Persistence) <em>fences</em> an evicted member, which means that it rejects the
- * member's requests.
+ * two exceptions. First, a paused process cannot stop itself. Second, if a quorum of voters sees
+ * that a member has closed its connections and refuses new ones, its process is by default assumed
+ * to have ended, and the member is downed without waiting for its lease to expire. To cover these
+ * cases, the event store (this library's replicated storage for Pekko Persistence) <em>fences</em>
+ * an evicted member, which means that it rejects the member's requests.
  *
  * <p>On every node, this class maintains the node's own lease. On a node that is a voter, it also
  * grants leases. Times are in nanoseconds since the creation of this object. This class is not

@@ -16,11 +16,11 @@ import java.util.function.ToLongFunction;
  * of its data directory.
  *
  * <p>While a replica of the placement group is moving to another data directory, a quorum needs a
- * majority of both the old and the new voters, as in joint consensus (§6). Each node derives the
- * quorum from its own copy of the table, which may be outdated. The placement driver, which carries
- * out such moves, therefore changes the voters only when a majority of the old voters has saved a
- * table that contains the move. Voters whose table does not contain the move yet can then no longer
- * form a quorum on their own.
+ * majority of both the old and the new voters, as in joint consensus (§6). A node's knowledge of
+ * the voters comes from copies of the table, which may be outdated. The placement driver, which
+ * carries out such moves, therefore changes the voters only when a majority of the old voters has
+ * saved a table that contains the move. Voters whose table does not contain the move yet can then
+ * no longer form a quorum on their own.
  *
  * @param before the voters before the move
  * @param after the voters after the move, or the same as {@code before} if no move is in progress

@@ -44,8 +44,8 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Returns true if a quorum of the placement group's voters is reachable from this node and has at
-   * least the given version of the table.
+   * Returns true if a quorum of the placement group's voters is reachable from this node, has
+   * opened its data directories, and has at least the given version of the table.
    */
   boolean hasQuorumWith(long version) {
     var informed =

@@ -16,9 +16,9 @@ import java.util.Optional;
  * @param downSince the time since which the node has been unreachable from the reporting node, or
  *     empty while it is reachable. The time is never earlier than the start of the reporting node
  * @param lastEviction the last {@link Eviction} of the node's current process or of an earlier
- *     process, or empty if no eviction is known. A restart of all nodes evicts every former member
- *     as a precaution, in case its process is still running. Normally that process has stopped and
- *     nothing has failed, so such an eviction is included only if the evicted process was seen
+ *     process, or empty if no eviction is known. A restart of all nodes evicts former members as a
+ *     precaution, in case their processes are still running. Normally these processes have stopped
+ *     and nothing has failed, so such an eviction is included only if the evicted process was seen
  *     running afterward
  */
 public record NodeInfo(

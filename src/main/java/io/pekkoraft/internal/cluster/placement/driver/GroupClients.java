@@ -69,7 +69,7 @@ public final class GroupClients {
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
       // The application uses the same name for a Raft group of its own on this node, or such a
-      // group has left data here. Return a client that rejects all requests, so that the library
+      // group has left data here. Return a client that finds no peers, so that the library
       // does not mistake that group for the machine group.
       return InternalGroups.placed(
           system,

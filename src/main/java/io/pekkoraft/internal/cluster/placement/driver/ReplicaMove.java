@@ -82,7 +82,7 @@ record ReplicaMove(
 
   /**
    * Performs the next step of the move. The future fails if the group rejects a change or does not
-   * respond.
+   * respond to it.
    *
    * @param storedMoves reads the current list of moves from the placement table, the replicated
    *     record of which nodes hold the replicas and which moves are in progress

@@ -58,8 +58,9 @@ public final class ClusterObserver {
     var nodes = directory.present();
     var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Keep the away times at zero unless a majority of the directories, or of those that hold
-    // voters, is present (not away), so that the last nodes to return after an outage are not
+    // Keep the away times at zero unless a majority of the directories is present (see
+    // isMajorityPresent for which directories count), so that the last nodes to return after an
+    // outage are not
     // declared lost. Also keep a directory's time at zero while another node can reach the
     // directory, because then only this node's connection has failed.
     var absent =

@@ -30,10 +30,10 @@ import org.apache.pekko.serialization.SerializationExtension;
  * each Raft group. The exchange uses the library's own transport, so a starting node can find the
  * other nodes and obtain the current table before Pekko Cluster or any Raft group is available.
  *
- * <p>A request and its response each carry the sender's report, and also the sender's placement
- * table if the receiver needs it. This node sends a request to another node when its own report has
- * changed, or when the last report from that node is 1 second old. If the cluster has been healthy
- * and unchanged for a while, that interval is 2.5 seconds.
+ * <p>A request and its response each carry the sender's report, and may also carry the sender's
+ * placement table (see {@link #needsTable}). This node sends a request to another node when its own
+ * report has changed, or when the last report from that node is 1 second old. If the cluster has
+ * been healthy and unchanged for a while, that interval is 2.5 seconds.
  *
  * <p>All times are in nanoseconds. Not thread-safe: the {@code PlacementActor} owns the instance.
  */
@@ -195,8 +195,8 @@ public final class NodeGossip {
    * Returns the address of the last stranger (see {@link #receive}) that has contacted this process
    * and has a data directory with a committed placement table. Such a node shows that a cluster
    * with data already exists, so this node must not create a new, empty cluster. The address is
-   * kept even if the stranger stops sending, because the stranger shuts down if it cannot reach a
-   * quorum of its own cluster, and may take a long time to restart.
+   * kept even if the stranger stops sending, because the stranger may have shut down after losing
+   * the quorum of its own cluster, and may take a long time to restart.
    */
   public Optional<Address> storingStranger() {
     return storingStranger;

@@ -139,7 +139,8 @@ public final class KnownPlacement implements PeerLocator {
   /**
    * Publishes or clears the problem that keeps this node from being ready.
    *
-   * @param newProblem the reason why this node cannot use the groups, or empty if it can use them
+   * @param newProblem the reason why this node cannot use the groups, or empty once it has a
+   *     placement table and has opened its data directory, if it has one
    */
   void setProblem(Optional<Problem> newProblem) {
     problem = newProblem;
@@ -167,9 +168,9 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Returns the future that completes when this node may use the event store (this library's
-   * storage for Pekko Persistence). Two conditions must hold (see {@code
-   * PlacementActor.verifyCluster}):
+   * Returns the future for which a member of a Pekko Cluster waits before it uses the event store
+   * (this library's storage for Pekko Persistence). The future completes when two conditions hold
+   * (see {@code PlacementActor.verifyCluster}):
    *
    * <ul>
    *   <li>If this node has started with a saved placement table, it has confirmed that its Pekko
@@ -287,8 +288,9 @@ public final class KnownPlacement implements PeerLocator {
    * Returns true for a machine group (a group that runs a state machine of the application) that is
    * still being bootstrapped, or that lacks a quorum because too few of its replicas are on
    * reachable nodes where the application has registered the state machine. Such a group must not
-   * keep this node from being ready. Otherwise a rolling update that adds or removes the state
-   * machine could get stuck, because it updates the next node only when this node is ready.
+   * keep this node from being ready indefinitely. Otherwise a rolling update that adds or removes
+   * the state machine could get stuck, because it updates the next node only when this node is
+   * ready.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

@@ -360,10 +360,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Returns true if no tick may be skipped. That is the case if this node is still starting, has
-   * been rejected, is timing a condition for a warning in the {@link ThrottledLog}, or has not
-   * joined the Pekko Cluster. It is also the case if a data directory is unreachable or not open,
-   * unless the table marks it as lost (no longer expected to return).
+   * Returns true if no tick may be skipped. That is the case if this node has no table yet, is
+   * waiting to open its data directory, has been rejected, is timing a condition for a warning in
+   * the {@link ThrottledLog}, or has not joined the Pekko Cluster. It is also the case if a data
+   * directory in the table is unreachable or not open, unless the table marks it as lost (no longer
+   * expected to return).
    */
   private boolean isWaiting() {
     return known.problem().isPresent()
@@ -515,8 +516,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Allows this node to send requests to the event store (the replicated journal) once two
-   * conditions hold:
+   * Completes {@link KnownPlacement#clusterVerified}, for which a member of a Pekko Cluster waits
+   * before it uses the event store (the replicated journal). Two conditions must hold:
    *
    * <ul>
    *   <li>If the table was loaded from disk, it may belong to another cluster. The {@linkplain

@@ -96,7 +96,7 @@ final class SavedPlacement {
     // A node saves the first table of a new cluster before the Raft group that replicates the table
     // has committed it. If two nodes have each created a first table, one table can replace the
     // other, so that the table id changes. Do not list the peers of the replaced table as removed:
-    // OwnDataDir would wait for their groups to confirm the removal, which no group could do.
+    // OwnDataDir could wait forever for their groups to confirm the removal.
     table()
         .filter(before -> before.id().equals(next.id()))
         .ifPresent(before -> removed.addAll(peersIn(before)));

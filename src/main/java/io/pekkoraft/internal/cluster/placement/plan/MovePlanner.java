@@ -171,8 +171,8 @@ final class MovePlanner {
    *
    * <p>A replica on a lost data directory is moved even if its group has no leader, because a new
    * group that has lost a founding member cannot finish bootstrapping until a move has started to
-   * replace that member. Until the group has a leader, such a move does not count toward {@code
-   * movesPerNode}, so that it cannot block the moves of other groups forever.
+   * replace that member. Once such a move is in progress, it counts toward {@code movesPerNode}
+   * only while the group has a leader, so that it cannot block the moves of other groups forever.
    *
    * @param leaders the number of the directory that leads each group. Groups without a leader are
    *     omitted

@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
  * @param movesPerNode the maximum number of concurrent moves from or to one directory that is not
- *     lost. The moves of groups that run the application's own state machines are counted
- *     separately (see {@link MachinePlanner})
+ *     lost ({@link MovePlanner#withLeaders} describes an exception). The moves of groups that run
+ *     the application's own state machines are counted separately (see {@link MachinePlanner})
  */
 public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /** The maximum number of replicas of a group. */
@@ -360,15 +360,17 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Returns true if the node of the data directory {@code absent}, which is away, has returned with
-   * a different, empty directory, for example after its disk was replaced. A node is recognized by
-   * its name. A directory that has replicas does not count as a replacement, because the default
-   * name of a node is its address, and another existing node may have restarted at that address.
+   * Returns true if the data directory {@code absent} has an away time above zero, and its node has
+   * returned with a different, empty directory, for example after its disk was replaced. A node is
+   * recognized by its name. A directory that has replicas does not count as a replacement, because
+   * the default name of a node is its address, and another existing node may have restarted at that
+   * address.
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // Require an away time above zero. ClusterObserver keeps that time at zero while some other
-    // node can still reach the directory. The directory may then still be in use and only appear to
+    // Require an away time above zero. ClusterObserver keeps that time at zero while another
+    // node reports that it can reach the directory. The directory may then still be in use and only
+    // appear to
     // be away, for example because the driver's connection to it has failed. It therefore does not
     // count as replaced.
     return !away.get(absent).isZero()

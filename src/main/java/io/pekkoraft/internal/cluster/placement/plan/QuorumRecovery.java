@@ -59,7 +59,9 @@ public record QuorumRecovery(
   /**
    * The recovery decision for one group that has lost its quorum.
    *
-   * @param founder the number of the data directory on which the group is bootstrapped again
+   * @param founder the number of the data directory on which the group is bootstrapped again. A
+   *     machine group without a survivor may be bootstrapped elsewhere (see {@link
+   *     QuorumRecovery#applyTo})
    * @param survivor the status of the surviving replica on that directory, or empty if no replica
    *     of the group is left
    */
@@ -286,8 +288,8 @@ public record QuorumRecovery(
       }
       members.add(next.dataDirNumberOf(placeholder.id()).orElseThrow());
     }
-    // Derive the group id from the table, so that two nodes that apply the same plan create the
-    // same group.
+    // Derive the group id from the table, so that two nodes that apply the same plan to the same
+    // version of the table create the same group.
     var groupId = current.newGroupId(group, choice.founder());
     return next.withGroup(group, members)
         .withRecoveries(

@@ -246,9 +246,9 @@ public final class ClusterClock implements Extension {
 
   /**
    * A detailed reading of a {@link ClusterClock}, whose comment defines the cluster time and the
-   * baseline time. All times refer to the same moment, and are in microseconds since 1970. A
-   * <em>baseline</em> is the origin from which the baseline time is computed, and is replaced when
-   * a jump is accepted (see {@link ClockBaseline}).
+   * baseline time. All times are in microseconds since 1970. A <em>baseline</em> is the origin from
+   * which the baseline time is computed, and is replaced when a jump is accepted (see {@link
+   * ClockBaseline}).
    *
    * @param wallMicros this node's own wall clock, unchecked
    * @param micros the cluster time, or the baseline time if there is no cluster time

@@ -57,7 +57,7 @@ public final class RoundTrip {
 
   /**
    * Compares a value with the copy that was read from its serialized form. Does nothing if the
-   * serializer is not one of Pekko's Jackson serializers.
+   * serializer does not extend Pekko's {@code JacksonSerializer}.
    *
    * @param serializer the serializer of {@code written}
    * @throws RoundTripException if the comparison finds a difference

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * to a cluster node or to a single JVM. The marker keeps a node from using data that it would
  * misread, for example after a rollback to a release that does not support the directory's format.
  *
- * <p>The file is written before any data, and is checked before the data is read. The methods
- * block, and throw an {@link UncheckedIOException} if the disk fails.
+ * <p>The file is written before the {@linkplain #DATA data files}, and is checked before they are
+ * read. The methods block, and throw an {@link UncheckedIOException} if the disk fails.
  *
  * @param mode whether the directory belongs to a cluster node or to a single JVM, or null until
  *     {@link #claim(Path, Mode)} has recorded that

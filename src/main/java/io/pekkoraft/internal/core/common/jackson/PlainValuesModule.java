@@ -143,7 +143,7 @@ public final class PlainValuesModule extends SimpleModule {
      * expect a subtype name in the data. {@link #findPropertyTypeResolver} already disables subtype
      * names for such a property, but that has no effect on a constructor parameter. A sealed
      * element type is normally replaced likewise if the property has its own deserializer or
-     * converter for the elements.
+     * deserialization converter for the elements.
      */
     @Override
     public JavaType refineDeserializationType(

@@ -113,7 +113,7 @@ public final class JournalReplay extends AbstractActorWithTimers {
   }
 
   private void onEvent(PersistentRepr event) {
-    // Detect events from concurrent writers. Pekko's replay filter makes the same check, but it
+    // Detect events from concurrent writers. Pekko's replay filter makes a similar check, but it
     // sees only one page at a time.
     var isFormerWriter = !event.writerUuid().equals(writer) && !writers.add(event.writerUuid());
     if (isFormerWriter || event.sequenceNr() < lastSequenceNr) {

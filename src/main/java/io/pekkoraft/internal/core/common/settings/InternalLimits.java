@@ -264,7 +264,8 @@ public record InternalLimits(
    * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
    *     metrics
    * @param shutdownTimeout how long a node that is shutting down continues to answer the requests
-   *     that it received earlier. Pekko's phase {@code service-unbind} allows 5 seconds
+   *     that it received earlier. This must fit into a phase of Pekko's coordinated shutdown, which
+   *     allows 5 seconds
    * @param metricsInterval how often the status of the peers is read to update the gauges. The
    *     default is shorter than the usual scrape intervals of Prometheus
    * @param tlsReloadInterval the time after which new connections use certificates that have been

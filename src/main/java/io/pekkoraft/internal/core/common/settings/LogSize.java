@@ -21,9 +21,9 @@ public enum LogSize {
   KEPT("snapshots.keep-size", 64L << 20, 1L << 30),
 
   /**
-   * The maximum size of the log in memory. It also determines how far a follower can lag before its
-   * entries must be read from the leader's disk. With {@code auto}, a peer outside the event store
-   * normally raises this limit if its snapshot is large.
+   * The maximum size of the log in memory. In the event store, it also determines how far a
+   * follower can lag before its entries must be read from the leader's disk. With {@code auto}, a
+   * peer outside the event store normally raises this limit if its snapshot is large.
    */
   MAX("snapshots.max-log-size", 128L << 20, 2L << 30);
 

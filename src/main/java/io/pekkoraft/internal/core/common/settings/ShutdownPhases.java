@@ -12,10 +12,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * configuration lists, and the application or the order of the class path could undo that change.
  *
  * @param lastUpload the phase in which the nodes wait for the upload of their recent writes to the
- *     archive (the cluster's continuous backup). They wait only if the whole cluster is shutting
- *     down, and only for a limited time. In this phase, the application has stopped, but the node's
- *     peers have not withdrawn yet. The value is empty if the peers withdraw at the start of the
- *     shutdown
+ *     archive (the cluster's continuous backup). They wait only if all running nodes with replicas
+ *     are shutting down, and only for a limited time. In this phase, the application has stopped,
+ *     but the node's peers have not withdrawn yet. The value is empty if the peers withdraw at the
+ *     start of the shutdown
  */
 public record ShutdownPhases(
     Optional<String> lastUpload, String transferLeadership, String announceLeaving) {

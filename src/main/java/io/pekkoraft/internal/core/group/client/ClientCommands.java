@@ -89,7 +89,7 @@ final class ClientCommands {
     var commandSequence = session.current().get();
     // Do not use the new session until the expired session has no commands left. A command of the
     // expired session that has had no effect may still return to the queue, and must then be sent
-    // before the commands that are already waiting.
+    // before the commands that arrived after it.
     if (lastUsed != null && lastUsed != commandSequence && !lastUsed.isIdle()) {
       return;
     }

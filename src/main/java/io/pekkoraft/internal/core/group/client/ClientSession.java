@@ -14,9 +14,9 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Opens, keeps alive and closes the session of a {@link RaftClientActor} (thesis §6.3). The group
- * uses the session to recognize retried commands, so that it applies each command at most once. The
- * session is opened when a command needs it, and a new session is opened if the group has expired
- * the previous one.
+ * uses the session to recognize retried commands, so that it applies each command at most once. A
+ * session is opened when a command is waiting and no session is open, for example because the group
+ * has expired the previous one.
  */
 final class ClientSession {
   /**
@@ -85,8 +85,8 @@ final class ClientSession {
    *
    * <p>If a group has reached its limit on sessions, each new session evicts another session. If
    * all clients reopened their sessions immediately, they could keep evicting each other's sessions
-   * before any command is served. A client whose previous session served no command therefore
-   * pauses for a random time.
+   * before any command is served. A client therefore pauses for a random time if none of its
+   * commands has succeeded since it opened its previous session.
    */
   private long pauseNanos() {
     var timeout = setup.settings().client().timeout().toNanos();

@@ -199,8 +199,8 @@ public final class SnapshotInstaller {
     receiver
         .failed(failed.attempt())
         .ifPresent(meta -> snapshots.notInstalled(meta.position(), failed.reason()));
-    // Deletes the received file. Even a complete file is unusable, because it could not be stored
-    // or loaded.
+    // Delete the received file if the writer completed it before the failure, because the peer will
+    // not install it.
     snapshots.keepOnly(List.of());
   }
 

@@ -40,8 +40,8 @@ record GroupDiscoveryReplies(
     } else if (!known.isMember(from)
         && !request.founders().equals(Configuration.NONE)
         && !state.identity().initialConfiguration().allows(from, request.incarnation())) {
-      // The sender is a founding member that was removed from the group and has since started with
-      // an empty disk. Report a mismatch, so that the sender stops acting as a founding member and
+      // The sender is a founding member that was removed from the group and has lost or changed
+      // its disk. Report a mismatch, so that the sender stops acting as a founding member and
       // does not bootstrap a second group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!known.isMember(from)) {

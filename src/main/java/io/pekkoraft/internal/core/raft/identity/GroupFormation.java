@@ -358,8 +358,8 @@ public final class GroupFormation {
     var before = discoveryRequests.put(request.from(), request);
     if (before == null || !before.incarnation().equals(request.incarnation())) {
       discoveryRounds = before == null ? 0 : discoveryRounds;
-      // Notify all founding members, because each of them has to learn which incarnations this peer
-      // knows (see foundIfAllAreEmpty).
+      // Notify the other founding members, because the one that bootstraps the group has to learn
+      // which incarnations this peer knows (see foundIfAllAreEmpty).
       founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
     if (!request.receiverIncarnation().equals(Optional.of(incarnation))) {

@@ -201,9 +201,9 @@ public final class CommandAdmission {
   }
 
   /**
-   * Returns whether the leader may append an entry for the state machine's timers, such as an entry
-   * that fires a timer. This is the case if the group is open for writes on this node and the
-   * limits on unwritten bytes and on the log's size are not exceeded.
+   * Returns whether the group is open for writes on this node and the limits on unwritten bytes and
+   * on the log's size are not exceeded. The leader checks this before it appends an entry for the
+   * state machine's timers, such as an entry that fires a timer.
    */
   public boolean hasCapacityInLog() {
     try {

@@ -118,9 +118,9 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Lets the journals discard the retained entries that all peers have stored by now. This includes
-   * the journals of the followers, which retain entries for lagging peers too (see {@link
-   * LeaderRetention}).
+   * Lets the journals discard the retained entries that all peers have stored and that the leader's
+   * snapshot includes. This also applies to the journals of the followers, which retain entries for
+   * lagging peers too (see {@link LeaderRetention}).
    *
    * <p>Also releases the snapshot, the entries and the journal page that are held for a follower,
    * if replication to that follower is paused because its disk is nearly full, or if it has not

@@ -30,8 +30,8 @@ import org.slf4j.event.Level;
  *
  * <p>A follower's <em>silence</em> is normally the time since it last answered a new heartbeat
  * round. Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while
- * the leader does not read its mailbox, so that a pause of the leader does not make its followers
- * appear silent.
+ * the leader's heartbeat timer is overdue, so that a pause of the leader does not make its
+ * followers appear silent.
  */
 public final class FollowerTracker {
   private final PeerContext context;
@@ -43,7 +43,8 @@ public final class FollowerTracker {
 
   /**
    * The time at which each follower last answered a new heartbeat round, or the time at which the
-   * follower was added if it has not answered yet.
+   * follower was added if it has not answered yet. {@link #countAsSilent} and {@link
+   * #silenceJudgedAt} may adjust this time.
    */
   private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
 

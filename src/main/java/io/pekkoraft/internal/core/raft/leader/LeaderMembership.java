@@ -390,8 +390,8 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * Checks the incarnation of the sender of {@code reply}. Also records the incarnation under which
-   * a follower first answers this leader, because the configuration in the log may not contain that
-   * incarnation yet.
+   * a follower first answers an {@code AppendEntries} of this leader, because the configuration in
+   * the log may not contain that incarnation yet.
    *
    * @return false if {@code reply} comes from another incarnation than the one in the configuration
    *     or the one that this leader has recorded

@@ -284,7 +284,7 @@ public final class LeaderSnapshots {
     senders.forEach(
         (follower, sender) -> {
           // Resend nothing while chunks of this transfer are still being read from disk, because a
-          // resend would read chunks again and delay the pending reads.
+          // resend would discard these chunks and read them again.
           if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {
             sender.tick();
           }

@@ -14,9 +14,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Manages the Pekko timer behind the {@link ElectionTimer}. Using the Pekko timer directly would
  * cause two practical problems.
  *
- * <p>First, each message from the leader restarts the election timer, so a restart must be cheap.
- * Setting the alarm therefore usually only moves a deadline. If the Pekko timer fires before the
- * deadline, the alarm starts that timer again for the remaining time.
+ * <p>First, each {@code AppendEntries} from the leader restarts the election timer, so a restart
+ * must be cheap. Setting the alarm therefore usually only moves a deadline. If the Pekko timer
+ * fires before the deadline, the alarm starts that timer again for the remaining time.
  *
  * <p>Second, after a pause of the JVM or of the machine, messages from the leader may be waiting in
  * the mailbox behind the timer's message. To avoid a needless election, the peer handles those

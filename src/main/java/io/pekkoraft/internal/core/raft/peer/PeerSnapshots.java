@@ -365,8 +365,8 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Converts a successful result into a failure if the snapshot includes a command that a later
-   * {@code SKIP} entry in the log skips. Once the skip is committed, this peer has to rebuild its
+   * Converts a successful result into a failure if the snapshot includes a skipped command, but not
+   * the {@code SKIP} entry that skips it. Once the skip is committed, this peer has to rebuild its
    * state without that command, which would be impossible from such a snapshot.
    */
   private TakeResult rejectIfSkipped(TakeResult result) {

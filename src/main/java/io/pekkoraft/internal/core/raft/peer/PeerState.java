@@ -223,8 +223,8 @@ public final class PeerState {
 
   /**
    * Changes the recorded duration of the longest lease promise. If the duration increases, the
-   * change must be durable before the next reply to the leader, because the leader's lease relies
-   * on this peer keeping the promise even after a restart.
+   * change must be durable before the next reply to an {@code AppendEntries}, because the leader's
+   * lease relies on this peer keeping the promise even after a restart.
    */
   void promiseLease(long nanos) {
     var isLonger = nanos > promisedLease;

@@ -13,7 +13,8 @@ import java.util.Deque;
  *
  * <ul>
  *   <li>the first event that contains an entry that is still in the log
- *   <li>the last {@link PeerEvent.Compacted} event, which records the current snapshot
+ *   <li>the last {@link PeerEvent.Compacted} event, which records the current snapshot, or the
+ *       journal's first event if there is no snapshot
  *   <li>the first event that has lost all its entries to truncations that happened after the last
  *       {@code Compacted} event. A replay repeats these truncations, and needs the entries that
  *       they remove

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.Extension;
  * through an {@link Account}.
  *
  * <p>When more than half of the budget is in use, peers are asked to take snapshots, so that they
- * can discard log entries.
+ * can discard log entries. Memory that the peers could not free raises this threshold.
  *
  * <p>A peer whose snapshots fail cannot discard anything. If such a peer could fill the whole
  * budget, it would also block the other groups on its node, such as those of the replicated journal

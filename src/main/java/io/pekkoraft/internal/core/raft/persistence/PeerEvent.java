@@ -38,8 +38,8 @@ public sealed interface PeerEvent {
   /**
    * The peer has bootstrapped or joined the group {@code group}.
    *
-   * @param initialConfiguration the initial configuration of the group if this peer is one of its
-   *     founding members (the peers with which the group is first started), and {@link
+   * @param initialConfiguration the initial configuration of the group if this peer joins as one of
+   *     its founding members (the peers with which the group is first started), and {@link
    *     Configuration#NONE} otherwise
    */
   record GroupJoined(GroupId group, Configuration initialConfiguration) implements PeerEvent {}
@@ -57,8 +57,8 @@ public sealed interface PeerEvent {
    *
    * <p>The jump lets a new group start above all terms and indexes of a former group with the same
    * name, because applications use these numbers as fencing tokens. The event is written after
-   * {@link GroupForced}. A founding member that writes {@link GroupJoined} also writes this event
-   * if the group's first index is higher than 1 (see {@code NewStart}).
+   * {@link GroupForced}. A peer that writes {@link GroupJoined} as a founding member also writes
+   * this event if the group's first index is higher than 1 (see {@code NewStart}).
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 

@@ -204,7 +204,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     /**
      * Applies the replayed events to the state of the persistence actor. The callbacks run in the
      * child actor that performs the replay. Sharing the state in this way is safe, because the
-     * persistence actor receives no commands until the peer has recovered.
+     * persistence actor receives no commands until the replay has ended.
      */
     private final class RecoveryListener implements JournalReplay.Listener {
       private final ActorRef<ReplayEnded> persistence = Adapter.toTyped(getSelf());

@@ -34,7 +34,7 @@ import java.util.Optional;
  * determines which old events can be deleted.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
- * entry may then have any index, and a later {@link Compacted} event specifies where the log
+ * entry may then have any index, and the last {@link Compacted} event specifies where the log
  * begins.
  */
 public final class RecoveredState {
@@ -125,7 +125,7 @@ public final class RecoveredState {
     if (replayedEntries != null) {
       // Use CLOCK entries rather than NO_OP entries. The log may contain commands from release
       // 0.3.0 of this library, which must be applied by the rules of that release. These rules stay
-      // in effect until the log contains a NO_OP entry, which only later releases write (see
+      // in effect until the next NO_OP entry, which only later releases write (see
       // LogEntry.Kind.LEGACY_NO_OP). A NO_OP among those commands would switch to the current rules
       // too early, and could change their outcome.
       replayedEntries =

@@ -180,8 +180,8 @@ final class RetainedLog {
     if (base.isAfter(last)
         || terms.isEmpty()
         || term != null && !term.getValue().equals(newBase.term())) {
-      // A leader's snapshot has replaced the log. Forget the old entries, because they may never
-      // have been committed.
+      // The known entries do not include the new base, for example because a leader's snapshot has
+      // replaced the log. Forget these entries, because they may never have been committed.
       restartAt(newBase);
     } else if (term == null && terms.firstKey().equals(base.next())) {
       terms.put(base, newBase.term());

@@ -17,8 +17,8 @@ import java.util.List;
  * which they are added.
  *
  * <p>Events are merged before they are written, so that the journal stores fewer of them.
- * Consecutive {@code EntriesAppended} events become one event, and a {@code VoteCast} replaces a
- * directly preceding {@code TermStarted} of the same term.
+ * Consecutive {@code EntriesAppended} events of the same write become one event, and a {@code
+ * VoteCast} replaces a directly preceding {@code TermStarted} of the same term.
  */
 final class StagedEvents {
   private final Deque<Staged> waiting = new ArrayDeque<>();

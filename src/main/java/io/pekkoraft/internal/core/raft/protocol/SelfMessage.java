@@ -88,9 +88,9 @@ public sealed interface SelfMessage extends RaftMessage
   record CheckTimers() implements SelfMessage {}
 
   /**
-   * Tells the peer to write the pending changes to its term, vote and log to its journal, as one
-   * batch. The peer sends this message to itself after a change instead of writing immediately, so
-   * that the changes caused by the messages already in its mailbox share one write.
+   * Tells the peer to write the pending changes to its term, vote and log to its journal. The peer
+   * sends this message to itself after a change instead of writing immediately, so that the changes
+   * caused by the messages already in its mailbox share one write.
    */
   record Flush() implements SelfMessage {}
 
@@ -205,8 +205,8 @@ public sealed interface SelfMessage extends RaftMessage
      * Returns a copy of this state for a peer that has just joined a group.
      *
      * @param joined the peer's identity in that group
-     * @param newStart the group's first term and index, if the peer is one of the group's founding
-     *     members and the group does not start at index 1; otherwise empty
+     * @param newStart the group's first term and index, if the peer joins as a founding member and
+     *     the group does not start at index 1; otherwise empty
      */
     public Recovered with(PeerIdentity joined, Optional<LogIndex> newStart) {
       return new Recovered(

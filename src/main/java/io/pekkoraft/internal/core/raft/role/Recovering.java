@@ -54,8 +54,8 @@ import org.apache.pekko.pattern.StatusReply;
  * The behavior of a peer from its start until it enters its first role, as a follower. Until then,
  * the peer answers status requests and rejects client requests.
  *
- * <p>The peer waits until its persistence actor has read the journal and its snapshot has been
- * loaded. Two further steps may be needed:
+ * <p>The peer waits until its persistence actor has read the journal, and then tries to load its
+ * snapshot, if it has one. Two further steps may be needed:
  *
  * <ul>
  *   <li>A peer that does not belong to a group yet bootstraps a new group or joins an existing

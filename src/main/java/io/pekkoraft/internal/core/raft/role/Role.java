@@ -344,7 +344,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   // All servers: the term, the vote and the log are stored before the peer relies on them.
 
   /**
-   * Passes the changes made since the last write to the peer's persistence actor (see {@code
+   * Passes as many pending changes as fit in one write to the peer's persistence actor (see {@code
    * PeerPersistence}), unless a write is still in progress. That actor persists them through Pekko
    * Persistence and replies with {@code Stored}. After a change, the peer sends {@code Flush} to
    * itself instead of writing immediately, so that the changes caused by the messages already in

@@ -13,10 +13,10 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import java.util.Optional;
 
 /**
- * Moves a peer from one role to the next: follower, pre-candidate, candidate or leader (Figure 4 of
- * the Raft paper). Each transition method creates the next role, exits the current role, and then
- * starts and returns the next role. The roles call these methods, because the rules that decide
- * when to change the role (Figure 2) are implemented in the roles themselves.
+ * Moves a peer from one role to the next: follower, candidate or leader (Figure 4 of the Raft
+ * paper), or pre-candidate. Each transition method creates the next role, exits the current role,
+ * and then starts and returns the next role. The roles call these methods, because the rules that
+ * decide when to change the role (Figure 2) are implemented in the roles themselves.
  *
  * <p>Each new role is also given its <em>features</em>, which {@link PeerFeatures} creates. A
  * feature adds behavior beyond the core Raft algorithm, such as the state machine's timers

@@ -26,8 +26,8 @@ import org.slf4j.event.Level;
  */
 public final class ConsistencyCheck implements PeerFeature {
   /**
-   * The maximum size of a state for which a digest is computed. Larger states are not compared,
-   * because each comparison reads the whole state on each peer.
+   * The maximum number of bytes of the state that are read to compute a digest. A state that needs
+   * more is not compared, because each peer would have to read that much for each comparison.
    */
   private static final long MAX_STATE_BYTES = 32 << 20;
 

@@ -32,7 +32,7 @@ import org.slf4j.event.Level;
  * log, so the time that has passed since then would not count toward a delay.
  *
  * <p>While a timer with a delay is pending, an idle leader therefore appends entries that carry
- * only a timestamp. The interval between them is a tenth of the timer's remaining delay, so that a
+ * only a timestamp. The interval between them is a tenth of the shortest remaining delay, so that a
  * restart normally forgets only a small part of the wait. For example, a timer that is due in 100 s
  * causes an entry after 10 s. The interval is at least a second and at most a minute. Timers that
  * are due at an instant do not need these entries.
@@ -205,7 +205,7 @@ public final class LeaderTimers implements PeerFeature {
       context.timers().startSingleTimer(CHECK, CHECK, Duration.ofMillis(millis - now));
       if (context.manualTime().isPresent() && state.clock().nowMillis() != now) {
         // Check again at once, because a test has advanced the manual clock since {@code now} was
-        // read. The actor timer would be late by the length of that jump.
+        // read. The actor timer may be late by the length of that jump.
         context.actor().getSelf().tell(CHECK);
       }
     }

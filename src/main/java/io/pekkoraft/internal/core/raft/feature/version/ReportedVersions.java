@@ -56,8 +56,8 @@ final class ReportedVersions {
   }
 
   /**
-   * Returns the last report of {@code follower}. Returns empty if there is no report, if the
-   * follower has been removed, or if the leader has since restarted replication to the follower
+   * Returns the last report of {@code follower}. Returns empty if there is no report, if the leader
+   * no longer tracks the follower, or if the leader has since restarted replication to the follower
    * (see {@link FollowerTracker#isOutdatedRound}).
    */
   private Optional<Report> reportOf(PeerId follower) {

@@ -12,8 +12,8 @@ import java.util.Optional;
 /**
  * The feature that handles a peer whose state machine does not implement the version that its log
  * requires (see {@link LeaderVersion} for versions). Such a peer cannot apply the log, so this
- * feature prevents it from leading and supplies the explanation that is included in the errors sent
- * to clients.
+ * feature prevents it from serving as the leader, and supplies the explanation that is included in
+ * the errors sent to clients.
  *
  * <p>If the required version is newer than the peer's state machine, the node has to be upgraded.
  * If the required version is so old that the state machine no longer implements it, the peer asks

@@ -20,15 +20,15 @@ import java.nio.charset.StandardCharsets;
  *
  * <pre>
  *   result        0:1 result                      the bytes that the codec writes
- *   failed        1:1 text:250                    the message of the handler's exception
+ *   failed        1:1 text:250                    the error message
  *   result lost   2:1 text:250                    applied, but the result cannot be serialized
  *   discarded                                     no bytes at all
  * </pre>
  *
  * {@code SessionTable} replaces a reply with the discarded form if the cached replies exceed their
  * total size limit. Release 0.3.0 of this library expired sessions instead, and peers still follow
- * that rule for log entries from a leader that ran that release. A reply must therefore have the
- * same size on all peers, or they could disagree on which sessions exist.
+ * that rule for log entries from a leader that ran that release. Under that rule, a reply must have
+ * the same size on all peers, or they could disagree on which sessions exist.
  *
  * <p>A text may differ from peer to peer, for example if it contains an object's address. It is
  * therefore encoded in UTF-8 and then truncated or padded with zeros to a fixed size.

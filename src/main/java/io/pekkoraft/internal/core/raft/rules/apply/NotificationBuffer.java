@@ -115,7 +115,7 @@ public final class NotificationBuffer {
 
   /**
    * Updates the buffer after the peer has loaded a snapshot. If the snapshot includes a command
-   * that published values and that this peer has not applied itself, the buffer lacks that
+   * that published values after this buffer's {@link #lastPublished} index, the buffer lacks that
    * notification. All buffered notifications are then discarded. Otherwise, the buffer is
    * unchanged.
    *

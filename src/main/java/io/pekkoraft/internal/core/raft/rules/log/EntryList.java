@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The list in which a {@link RaftLog} holds its entries in memory. The entries are serialized into
- * {@link EntryBatch} objects, so that millions of entries need only a few heap objects. An entry
+ * {@link EntryBatch} objects, so that all entries of a batch share a few heap objects. An entry
  * that is added individually stays an ordinary object until an operation packs it into a batch.
  *
  * <p>A <em>slot</em> is the zero-based position of an entry in this list, as opposed to its log

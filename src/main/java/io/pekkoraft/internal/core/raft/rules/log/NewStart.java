@@ -20,7 +20,8 @@ import java.util.Optional;
  *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.
  *   <li>A group of {@code ClusterRaft}, whose peers the library places on nodes, is bootstrapped.
  *   <li>A plain group (a group whose peers the application spawns itself) is bootstrapped, and
- *       either an earlier group was deleted or the state machine issues fencing tokens.
+ *       either an earlier group is known to have been deleted or the state machine issues fencing
+ *       tokens.
  * </ul>
  *
  * The number is derived from the wall clock: it is the time since the start of 2025, in units of

@@ -162,7 +162,7 @@ public final class Progress {
    * Handles a rejection, which reports that the follower's log does not contain the position that
    * precedes the entries of a message. The leader then normally lowers {@code next} and starts
    * probing. A late rejection is ignored if the follower has acknowledged that position in the
-   * meantime, or if the leader has since sent another probe.
+   * meantime, or if the leader has since started a new heartbeat round for a probe.
    *
    * @param previous the index that precedes the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log

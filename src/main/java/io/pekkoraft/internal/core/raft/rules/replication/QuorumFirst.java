@@ -84,7 +84,7 @@ public final class QuorumFirst {
   }
 
   /**
-   * Updates whether {@code follower} is deferred, after the commit index has advanced.
+   * Updates whether {@code follower} is deferred, when the leader advances the commit index.
    *
    * @param without true if the follower is a voter and the latest commit was made without its
    *     acknowledgement, in which case the follower is deferred

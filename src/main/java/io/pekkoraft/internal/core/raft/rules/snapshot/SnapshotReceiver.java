@@ -205,8 +205,8 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that the received snapshot cannot be installed yet. The leader's next probe starts a
-   * new attempt.
+   * Records that the received snapshot cannot be installed yet. The next probe that is passed to
+   * {@link #onChunk} starts a new attempt.
    *
    * <p>This happens only if the state machine keeps data on disk. Its snapshots do not contain that
    * data, and can be installed only if the follower's data is at least as recent as the snapshot. A
