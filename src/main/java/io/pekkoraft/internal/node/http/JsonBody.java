@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
@@ -62,8 +63,11 @@ final class JsonBody {
    */
   static <T extends Record> T of(HttpRequest request, Class<T> type) {
     var object = parse(request);
-    object.fieldNames().forEachRemaining(name -> requireDistinctValues(name, object.get(name)));
+    object.fieldNames().forEachRemaining(name -> requireNoNull(name, object.get(name)));
     for (var field : type.getRecordComponents()) {
+      if (Set.class.isAssignableFrom(field.getType())) {
+        requireDistinctValues(field.getName(), object.path(field.getName()));
+      }
       if (field.getType() == SortedSet.class && !object.has(field.getName())) {
         object.putArray(field.getName());
       }
@@ -105,12 +109,19 @@ final class JsonBody {
     }
   }
 
+  private static void requireNoNull(String name, JsonNode field) {
+    for (var value : field.isArray() ? field : List.of(field)) {
+      if (value.isNull()) {
+        throw ProblemException.badRequest("\"" + name + "\" must not be null or contain null.");
+      }
+    }
+  }
+
   private static void requireDistinctValues(String name, JsonNode field) {
     var seen = new HashSet<JsonNode>();
-    for (var value : field.isArray() ? field : List.of(field)) {
-      if (value.isNull() || !seen.add(value)) {
-        throw ProblemException.badRequest(
-            "\"" + name + "\" must not be null, and must not contain null or duplicate values.");
+    for (var value : field) {
+      if (!seen.add(value)) {
+        throw ProblemException.badRequest("\"" + name + "\" must not contain duplicate values.");
       }
     }
   }
