@@ -54,10 +54,13 @@ public abstract class DirectJournal extends AsyncWriteJournal {
   protected abstract CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes);
 
   /**
-   * Called for each write of a request, in order, if the request is rejected because an event
-   * adapter has thrown an exception. Such writes are not passed to {@link #write}.
+   * Records that a request has used up its sequence numbers, although it is rejected because an
+   * event adapter has thrown an exception. Such writes are not passed to {@link #write}.
+   *
+   * @param writes all writes of the request, in order
+   * @return a future for which the reply to the actor waits. If it fails, the request fails
    */
-  protected void onRejected(AtomicWrite write) {}
+  protected abstract CompletionStage<?> onRejected(List<AtomicWrite> writes);
 
   @Override
   public final Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
@@ -102,13 +105,13 @@ public abstract class DirectJournal extends AsyncWriteJournal {
       if (!NonFatal.apply(ofAdapter)) {
         throw ofAdapter;
       }
-      for (var envelope : CollectionConverters.asJava(request.messages())) {
-        if (envelope instanceof AtomicWrite write) {
-          onRejected(write);
-        }
-      }
-      return CompletableFuture.completedFuture(
-          Collections.nCopies(writeCount(request), Optional.of(ofAdapter)));
+      var rejected =
+          CollectionConverters.asJava(request.messages()).stream()
+              .filter(AtomicWrite.class::isInstance)
+              .map(AtomicWrite.class::cast)
+              .toList();
+      return onRejected(rejected)
+          .thenApply(recorded -> Collections.nCopies(rejected.size(), Optional.of(ofAdapter)));
     }
     try {
       return writes.isEmpty() ? CompletableFuture.completedFuture(List.of()) : write(writes);

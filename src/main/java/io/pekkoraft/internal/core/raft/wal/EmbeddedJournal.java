@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
@@ -21,10 +22,10 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class EmbeddedJournal extends DirectJournal {
   /**
-   * The prefix of the persistence ids of Raft peers. After the journal has lost acknowledged
-   * writes, the recovery of all other actors fails until an operator confirms that they may
-   * continue with the remaining events ({@link WalExtension#acceptLoss}). Peers are exempt from
-   * that rule, because they check {@link WalExtension#lastLoss} themselves.
+   * The prefix of the persistence ids of Raft peers. After the journal has recorded a loss of
+   * acknowledged writes, the recovery of all other actors fails until an operator confirms that
+   * they may continue with the remaining events ({@link WalExtension#acceptLoss}). Peers are exempt
+   * from that rule, because they check {@link WalExtension#lastLoss} themselves.
    */
   private static final String REPLICATED_ID_PREFIX = "raft|";
 
@@ -45,12 +46,26 @@ final class EmbeddedJournal extends DirectJournal {
         records.addAll(ofWrite);
         rejections.add(Optional.empty());
       } catch (Exception notSerializable) {
-        events.forEach(
-            event -> records.add(RecordFormat.rejected(event.persistenceId(), event.sequenceNr())));
+        rejectionMarkers(write).forEach(records::add);
         rejections.add(Optional.of(notSerializable));
       }
     }
     return extension.start(wal -> wal.append(records)).thenApply(written -> rejections);
+  }
+
+  @Override
+  protected CompletionStage<?> onRejected(List<AtomicWrite> writes) {
+    var markers = writes.stream().flatMap(EmbeddedJournal::rejectionMarkers).toList();
+    return extension.start(wal -> wal.append(markers));
+  }
+
+  /**
+   * Returns the records that are stored in place of a rejected write. An actor that continues after
+   * the rejection does not reuse the sequence numbers, and the log does not allow gaps.
+   */
+  private static Stream<LogRecord> rejectionMarkers(AtomicWrite write) {
+    return CollectionConverters.asJava(write.payload()).stream()
+        .map(event -> RecordFormat.rejected(event.persistenceId(), event.sequenceNr()));
   }
 
   @Override

@@ -54,14 +54,17 @@ final class ReplicatedJournal extends DirectJournal {
    * write, so its next write would otherwise fail as if the store had lost events.
    */
   @Override
-  protected void onRejected(AtomicWrite rejected) {
-    var id = idOf(rejected);
-    var writer = rejected.payload().head().writerUuid();
-    gaps.update(
-        id,
-        writer,
-        gaps.storedAt(id, writer, rejected.lowestSequenceNr() - 1),
-        rejected.highestSequenceNr());
+  protected CompletionStage<?> onRejected(List<AtomicWrite> writes) {
+    for (var rejected : writes) {
+      var id = idOf(rejected);
+      var writer = rejected.payload().head().writerUuid();
+      gaps.update(
+          id,
+          writer,
+          gaps.storedAt(id, writer, rejected.lowestSequenceNr() - 1),
+          rejected.highestSequenceNr());
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   @Override

@@ -86,6 +86,11 @@ class DirectJournalTest {
     }
 
     @Override
+    protected CompletionStage<?> onRejected(List<AtomicWrite> writes) {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public Future<Void> doAsyncDeleteMessagesTo(String id, long to) {
       throw ERROR;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.store.plugin.ScriptedActor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.persistence.Recovery;
+import org.apache.pekko.persistence.journal.WriteEventAdapter;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.RecoveryCompleted;
 import org.apache.pekko.persistence.typed.RecoveryFailed;
@@ -137,6 +140,51 @@ class EmbeddedJournalTest {
     testKit.stop(again);
     testKit.spawn(WordList.of("list", probe.ref()));
     probe.expectMessage("recovered [one, two]");
+  }
+
+  @Test
+  @DisplayName("a classic actor can go on writing after an event adapter has rejected its events")
+  void failingAdapter() throws Exception {
+    testKit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(
+                    """
+                    pekko-raft.local-journal {
+                      event-adapters.failing = "%s"
+                      event-adapter-bindings."java.lang.Integer" = failing
+                    }
+                    """
+                        .formatted(FailingAdapter.class.getName()))
+                .withFallback(config()));
+
+    ScriptedActor.run(
+        testKit.system(),
+        "classic",
+        Recovery.create(),
+        actor ->
+            actor.persist(
+                "one",
+                stored -> {
+                  actor.persistAll(List.of(2, 3), rejected -> {});
+                  actor.defer("rejected", done -> actor.persist("four", last -> actor.finish()));
+                }));
+
+    assertThat(
+            ScriptedActor.run(
+                testKit.system(), "classic", Recovery.create(), ScriptedActor::finish))
+        .containsExactly("1:one", "4:four", "4:recovered", "4:Done$");
+  }
+
+  static final class FailingAdapter implements WriteEventAdapter {
+    @Override
+    public String manifest(Object event) {
+      return "";
+    }
+
+    @Override
+    public Object toJournal(Object event) {
+      throw new IllegalArgumentException("no numbers");
+    }
   }
 
   @Test
