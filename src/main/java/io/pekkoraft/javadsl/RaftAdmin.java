@@ -131,8 +131,8 @@ public final class RaftAdmin {
 
   /**
    * Changes the members of the group (§6 of the Raft paper). Only one change can be in progress at
-   * a time. New voters first catch up with the log. New peers must already be running: see {@link
-   * #spawnPeer} and {@link RaftGroup#join}.
+   * a time. New voters first catch up with the log, so they must be running: see {@link #spawnPeer}
+   * and {@link RaftGroup#join}.
    *
    * @param change the change, based on the version that {@link #members()} returned
    * @return a future that completes with the new configuration when the whole change is committed.
@@ -246,8 +246,8 @@ public final class RaftAdmin {
    * includes (§7 of the Raft paper). Peers do this automatically. Call this method if you need a
    * current snapshot, for example to shorten a restart.
    *
-   * @param timeout how long to wait for the snapshot. After a timeout, the peer continues to write
-   *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
+   * @param timeout how long to wait for the snapshot. A timeout does not cancel the snapshot, so
+   *     the peer may still publish {@link RaftEvent.SnapshotTaken} later
    * @return a future that completes when the snapshot is on disk, with the position of the last
    *     entry that the snapshot includes. If it fails with {@link RaftException.ChangeRefused}, no
    *     snapshot was taken, and the exception gives the reason. {@link
@@ -261,9 +261,7 @@ public final class RaftAdmin {
 
   /**
    * Makes all peers skip a committed command that none of them can apply, for example because its
-   * handler overflows the stack. {@link #explain} reports the index of such a command. If the
-   * client that sent the command is still waiting, it receives the error {@link
-   * RaftException.CommandFailed}.
+   * handler overflows the stack. {@link #explain} reports the index of such a command.
    *
    * <p>A peer that has applied the command may have acknowledged it to the client. The command is
    * therefore skipped only if each voter that is not in {@code lost} confirms that it has not
@@ -328,7 +326,7 @@ public final class RaftAdmin {
    * has spawned. A new peer is passive until {@link #changeMembership} adds it to the group. If the
    * peer has been a member of the group before, it recovers from its journal.
    *
-   * @return a future that completes when the peer is running
+   * @return a future that completes when the peer's actor has been spawned
    * @throws IllegalStateException if the {@link RaftGroup} that this object belongs to has spawned
    *     no peers
    */

@@ -53,7 +53,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error
  * indicates whether the command had no effect ({@link RaftException.NotLeader}, {@link
  * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
- * client does not send the command again after such an error.
+ * client does not send the command again after such an error. While a group that has just been
+ * started has no leader yet, the timeout is extended by up to 30 s.
  *
  * <p>These guarantees hold only within one client. A new client does not know which commands a
  * previous client has sent.

@@ -69,6 +69,9 @@ import org.apache.pekko.stream.javadsl.Source;
  * If a request fails, the returned future fails with a {@link RaftException}, whose type indicates
  * whether the request may have taken effect. This class does not retry a command that may have
  * taken effect. Use a {@link RaftClient} to retry such commands safely.
+ *
+ * <p>A handle that has just started its group extends the timeout of a request ({@code
+ * pekko-raft.client.timeout}) by up to 30 s while it waits for the first leader.
  */
 public final class RaftGroup {
   private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
@@ -588,7 +591,8 @@ public final class RaftGroup {
    * pause is over. Therefore, pass the term along with each write to an external system, and make
    * that system reject any term that is lower than the highest term that it has seen.
    *
-   * @param name the actor's name: 1 to 128 ASCII letters, digits, {@code .}, {@code -} or {@code _}
+   * @param name the actor's name: 1 to 128 ASCII letters, digits, {@code .}, {@code -} or {@code
+   *     _}, other than the names {@code .} and {@code ..}
    * @param behavior creates the actor's behavior for a given term. The term serves as a fencing
    *     token, because a later leader always has a higher term
    * @return the registration, which can be canceled with {@link LeaderActor#stop}. {@link #stop}
@@ -647,8 +651,8 @@ public final class RaftGroup {
    * group's data on this node</b>. This includes the journals and snapshots of all its local peers,
    * even of peers that were removed from the group earlier. Their disk space is freed. The next
    * group with the same name starts empty, with higher terms and log indexes than the deleted group
-   * had. To delete a group that is not running, call this method on the handle that {@link
-   * #of(ActorSystem, String, Set)} returns.
+   * had. The higher numbers may depend on a correct wall clock. To delete a group that is not
+   * running, call this method on the handle that {@link #of(ActorSystem, String, Set)} returns.
    *
    * <p>If the group runs on several nodes, call this method on each node. The remaining voters keep
    * the group running for as long as they are a majority. A new group with the same founding

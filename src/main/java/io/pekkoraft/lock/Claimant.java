@@ -103,9 +103,9 @@ final class Claimant {
      */
     DEADLINE,
     /**
-     * A {@link Locks#tryAcquire} call has received no reply within {@code
-     * pekko-raft.client.timeout}, so its command must be dropped if the {@link CommandSender} has
-     * not sent it yet.
+     * The timeout of a {@link Locks#tryAcquire} call ({@code pekko-raft.client.timeout}) has
+     * elapsed. If the claim is still waiting, its command must be dropped unless the {@link
+     * CommandSender} has already sent it.
      */
     NO_REPLY,
     /**
@@ -206,8 +206,8 @@ final class Claimant {
   }
 
   /**
-   * Sends an {@code Acquire} command for a waiting claim. The command renews the claim, or adds it
-   * to the end of the queue again if it has expired.
+   * Sends an {@code Acquire} command for a waiting claim. The command renews the claim, or requests
+   * the lock again if the claim has expired.
    */
   private Behavior<Message> sendAcquire() {
     return send(acquire(), Urgency.WAITER, known.validUntil());
@@ -356,8 +356,8 @@ final class Claimant {
   /**
    * Reports the lock as lost because the lock client has begun to close, and waits for the holder
    * to release it. Only the holder can determine when the work that the lock protects has stopped.
-   * If the holder releases the lock before the client has finished closing, the lock passes to the
-   * next waiter. Otherwise it expires.
+   * The holder can release the lock until the client has finished closing. The lock expires unless
+   * a release takes effect first.
    */
   private Behavior<Message> awaitingEndOfJob(HeldLock lock) {
     timers.cancelAll();

@@ -49,7 +49,7 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
 
   /**
    * The timeout for a request to the {@code RaftClient}. It is only a safeguard, because the {@code
-   * RaftClient} answers each request at the latest when its own timeout expires.
+   * RaftClient} has its own timeout for each request.
    */
   private static final Duration ASK_TIMEOUT = Duration.ofHours(1);
 

@@ -62,6 +62,9 @@ public final class HeldLock {
   /**
    * Returns true if the lock is certain to be held at this instant. The method reads the local
    * monotonic clock and sends no message. Once it has returned false, it never returns true again.
+   *
+   * <p>The result assumes that the clocks stay within {@code pekko-raft.reads.max-clock-drift}, and
+   * that the Raft group has not been replaced by an empty group.
    */
   public boolean isHeld() {
     if (clock.getAsLong() - validUntil >= 0) {
@@ -77,8 +80,8 @@ public final class HeldLock {
    * holder has a short time to do so before the lock is granted again: about a tenth of the lock's
    * time to live, or more.
    *
-   * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. A callback may block, which
-   * delays only the other callbacks of this lock.
+   * <p>The stage is completed on {@code pekko-raft.lock-holder-dispatcher}. A callback may block
+   * there, which delays only the other callbacks of this lock.
    */
   public CompletionStage<LockException> lost() {
     return lost.minimalCompletionStage();

@@ -37,9 +37,9 @@ import org.apache.pekko.Done;
  * restore (see {@link CommandContext#restoredAt()}).
  *
  * <p>A standby is a copy of the cluster that is kept up to date from the continuous backup. An
- * unforced failover to a standby ({@code backup promote} without {@code --force}) normally loses no
- * command, and then does not count as a restore. The claims and their timers continue in that case,
- * and so does an unfinished waiting period from an earlier restore.
+ * unforced failover to a standby ({@code backup promote} without {@code --force}) normally does not
+ * count as a restore. The claims and their timers continue in that case, and so does an unfinished
+ * waiting period from an earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The maximum number of claims that may wait behind the first claim of a lock. */

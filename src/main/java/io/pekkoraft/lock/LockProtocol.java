@@ -14,7 +14,8 @@ import org.apache.pekko.Done;
  * holds the lock. The id of a claim is unique among all locks and clients, so repeating a command
  * cannot put a claim in the queue twice.
  *
- * <p>Do not rename these records, because their class names are stored in the Raft log.
+ * <p>Do not rename these records, because their class names are stored in the Raft log or sent to
+ * other nodes.
  */
 final class LockProtocol {
   private LockProtocol() {}

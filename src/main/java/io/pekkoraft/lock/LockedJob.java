@@ -50,7 +50,7 @@ final class LockedJob<T> {
       Executor executor) {
     var call = new LockedJob<>(job);
     // Withdraw the request for the lock if the caller cancels the result or lets it time out. Once
-    // the lock is granted, this cancellation has no effect.
+    // the request has completed, this cancellation has no effect.
     call.result.whenComplete((value, failure) -> acquired.cancel(false));
     acquired.whenComplete(
         (lock, failure) -> {

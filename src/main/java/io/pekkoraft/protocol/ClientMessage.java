@@ -267,7 +267,8 @@ public sealed interface ClientMessage extends RaftMessage {
    * reply is a {@link RaftException.ChangeRefused} with the reason.
    *
    * @param replyTo receives the new configuration when the whole change is committed, or {@link
-   *     RaftException.OutcomeUnknown} if the leader steps down before that
+   *     RaftException.OutcomeUnknown} if the leader steps down after it has appended the change to
+   *     its log but before the whole change is committed
    */
   record ChangeMembership(
       MembershipChange change, ActorRef<StatusReply<VersionedConfiguration>> replyTo)

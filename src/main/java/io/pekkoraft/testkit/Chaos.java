@@ -172,8 +172,7 @@ public final class Chaos {
 
   /**
    * Injects random faults and sends the requests of a workload for {@code duration} of virtual
-   * time. Some faults may persist after this method returns, until {@link Cluster#recover()} is
-   * called.
+   * time. Some faults may persist after this method returns; see {@link Cluster#recover()}.
    */
   public static void run(Cluster cluster, Duration duration, Workload workload) {
     new Chaos(cluster, workload, cluster.random()).run(duration);

@@ -787,8 +787,8 @@ public final class Cluster {
 
   /**
    * Removes all network faults, disk faults and {@link #slowHandler} delays, then starts all peers
-   * and waits for a leader. A peer that stops later because of an earlier disk failure is restarted
-   * automatically.
+   * and waits for a leader. A disk stall that has already begun may still delay writes. A peer that
+   * stops later because of an earlier disk failure is restarted automatically.
    */
   public void recover() {
     endFaults();

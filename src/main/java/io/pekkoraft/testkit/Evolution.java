@@ -167,9 +167,9 @@ public final class Evolution<State> {
    * values must match the recording. Recorded queries and results must be readable.
    *
    * @throws AssertionError if the directory is missing or empty, the state machine does not
-   *     implement the recorded version, a file cannot be read, a command cannot be applied, or the
-   *     outcome of a command differs from the recording. The message names each incompatible file
-   *     and the reason
+   *     implement the recorded version, a sample cannot be read, a command cannot be applied, or
+   *     the outcome of a command differs from the recording. The message names each incompatible
+   *     file and the reason
    */
   public void replay(Path directory) {
     var files = files(directory);

@@ -176,8 +176,7 @@ final class MembershipChurn {
     var unchosen = new ArrayList<>(cluster.peers());
     for (var i = 1 + random.nextInt(3); i > 0 && !unchosen.isEmpty(); i--) {
       var peer = unchosen.remove(random.nextInt(unchosen.size()));
-      // The set "add" is listed twice, so that adding a voter is twice as likely as each other kind
-      // of change.
+      // The set "add" is listed twice, so that it is chosen twice as often as each other set.
       oneOf(List.of(add, add, remove, learners)).add(peer);
     }
     remove.retainAll(configuration.peers());

@@ -15,7 +15,7 @@ import scala.concurrent.ExecutionContext;
 
 /**
  * A simulated process with one actor system, from its start until it is killed. After it has been
- * killed, none of its code runs again, and a restart creates a new {@code Node}.
+ * killed, its tasks and timers are dropped, and a restart creates a new {@code Node}.
  *
  * <p>The code of a node normally runs as <em>tasks</em>, such as one run of an actor's mailbox, in
  * the event loop of the {@link World}. A task that cannot run because the node is paused ({@link
@@ -108,8 +108,8 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Pauses the process, like SIGSTOP: virtual time advances, but none of the node's code runs. The
-   * caller must call {@link #resume} when the pause has expired.
+   * Pauses the process, like SIGSTOP: virtual time advances, but the node's tasks and timers wait.
+   * The caller must call {@link #resume} when the pause has expired.
    */
   void pauseUntil(long untilNanos) {
     paused = true;

@@ -16,8 +16,8 @@ import org.apache.pekko.annotation.InternalApi;
  *
  * <p>Applications must not use this class. It is public only for the library's mutation tests,
  * which check that the simulator detects deliberate bugs (mutants). These tests load this class
- * once, but load the rest of the simulator with a new class loader for each mutant, and
- * package-private access does not work across class loaders.
+ * once, but load most of the simulator with a new class loader for each mutant, and package-private
+ * access does not work across class loaders.
  */
 @InternalApi
 public final class NodeConfig {

@@ -10,9 +10,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Checks that each simulated subscriber receives every published value exactly once and in order,
- * unless its subscription fails with a justified error. This class is one of the {@link Oracles},
- * the checkers that observe a simulated run and fail it when a rule is violated.
+ * Checks that each simulated subscriber receives the values published after its starting point
+ * exactly once and in order, unless its subscription fails with a justified error. This class is
+ * one of the {@link Oracles}, the checkers that observe a simulated run and fail it when a rule is
+ * violated.
  *
  * <p>A command handler can publish values, and the values of one command form a
  * <em>notification</em>. This oracle takes the expected notifications directly from the command

@@ -198,8 +198,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
 
   /**
    * Returns true if the peer can serialize and deserialize the commands of the timers that the
-   * effect starts. Otherwise the peer will stop applying its log, and this method reports the
-   * problem to the oracles.
+   * effect starts. Otherwise this method reports the problem to the oracles.
    */
   private boolean canStartTimers(CommandContext context, Command<?> command, Effect<?, S> effect) {
     try {

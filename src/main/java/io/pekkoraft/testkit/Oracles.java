@@ -325,7 +325,7 @@ final class Oracles {
    *
    * @param effect the effect that the state machine's command handler returned, or empty if the
    *     handler failed (see {@link AppliedCommand})
-   * @param nowNanos the current virtual time
+   * @param nowNanos the current virtual time, plus the simulated duration of the running task
    */
   void applied(
       PeerId peer,
@@ -386,8 +386,8 @@ final class Oracles {
   }
 
   /**
-   * Fails the run because a value cannot be serialized or deserialized, which means that {@code
-   * request} would work only within one JVM.
+   * Fails the run because a value that belongs to {@code request} cannot be serialized or
+   * deserialized.
    *
    * @param sent the value that cannot be serialized or deserialized: a query, a result, or a value
    *     that the state machine publishes to its subscribers

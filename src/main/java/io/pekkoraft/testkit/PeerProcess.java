@@ -97,8 +97,8 @@ public final class PeerProcess {
    * Sends a message to another process over the simulated network, where it may be lost or delayed.
    * A message from a process to itself is delivered immediately.
    *
-   * @param inOrder true if the message must not overtake earlier messages to that process that were
-   *     also sent with {@code inOrder}
+   * @param inOrder true if the message must not overtake earlier messages that this process has
+   *     sent to that process with {@code inOrder}
    * @param delivery the action that runs in the receiving process when the message arrives
    */
   public void send(PeerProcess to, boolean inOrder, Runnable delivery) {

@@ -200,8 +200,8 @@ final class PersistentState {
   }
 
   /**
-   * Returns true if a vote for {@code candidate} in the given term was ever written to this disk.
-   * Votes of older terms count, because one write may contain both a vote and a newer term.
+   * Returns true if this model has recorded a vote for {@code candidate} in the given term. Votes
+   * of older terms count, because one write may contain both a vote and a newer term.
    */
   boolean holdsVote(Term inTerm, PeerId candidate) {
     return candidate.equals(votes.get(inTerm));

@@ -54,8 +54,8 @@ import org.apache.pekko.serialization.SerializationExtension;
  *
  * <p>Each method returns only after the peer has handled all its messages, including the messages
  * of timers that have fired. If the peer has failed, for example because it saw two leaders in one
- * term, the methods that interact with it throw an {@link AssertionError} with that cause until
- * {@link #restart} is called. Use a {@code ProbedPeer} from one thread only.
+ * term, every method except {@link #restart} and {@link #close} throws an {@link AssertionError}
+ * with that cause until the peer is restarted. Use a {@code ProbedPeer} from one thread only.
  */
 public final class ProbedPeer implements AutoCloseable {
   private static final String GROUP = "probed";
@@ -121,8 +121,8 @@ public final class ProbedPeer implements AutoCloseable {
     }
 
     /**
-     * Adds the voter {@code other} to the group. The messages that the real peer sends to {@code
-     * other} are delivered to {@code probe}.
+     * Adds the voter {@code other} to the group. The {@link Rpc} messages that the real peer sends
+     * to {@code other} are delivered to {@code probe}.
      *
      * @throws IllegalArgumentException if the group already has a peer with that id
      */
@@ -158,7 +158,7 @@ public final class ProbedPeer implements AutoCloseable {
     /**
      * Starts the peer, and waits until it has recovered its state from its disk.
      *
-     * @throws IllegalArgumentException if a setting is invalid
+     * @throws IllegalArgumentException if a setting is unknown or out of range
      */
     public ProbedPeer spawn(ActorSystem<?> system) {
       return new ProbedPeer(requireNonNull(system, "system must not be null"), this);
@@ -168,8 +168,8 @@ public final class ProbedPeer implements AutoCloseable {
   /**
    * Delivers a message from another peer, and waits until this peer has handled it.
    *
-   * @throws IllegalArgumentException if the terms of the entries in the message decrease, or exceed
-   *     the leader's term
+   * @throws IllegalArgumentException if the message has entries, and the first entry's term is
+   *     older than {@code prevLogTerm} or the last entry's term is newer than the leader's term
    */
   public void tell(Rpc message) {
     deliver(translation.toPeer(requireNonNull(message, "message must not be null")));

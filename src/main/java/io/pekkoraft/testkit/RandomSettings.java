@@ -57,8 +57,8 @@ final class RandomSettings {
   }
 
   /**
-   * Returns heartbeat and election timeouts that are close to the latency of messages and disk
-   * writes, so that the leader changes often.
+   * Returns a short heartbeat interval and short election timeouts, so that slow messages and disk
+   * writes are more likely to cause a change of leader.
    */
   private static String shortTimeouts(RandomGenerator random) {
     var heartbeatMillis = 2 + random.nextInt(20);

@@ -14,9 +14,9 @@ import java.util.TreeMap;
  * A reference copy of a simulated group's state machine, against which the results that clients
  * have received are checked (see {@link LogOrderCheck} and {@link MonotonicReads}).
  *
- * <p>As soon as any peer has successfully applied a command, this class applies the command to its
- * own instance of the state machine, with the context that the command had in the log. It keeps the
- * result of each such command and the state at every log index.
+ * <p>When a command succeeds on the first peer that applies it, this class applies the command to
+ * its own instance of the state machine, with the context that the command had in the log. It keeps
+ * the result of each such command and the state at every log index.
  *
  * <p>A test may deploy several <em>releases</em> (implementations) of the state machine, to
  * simulate an upgrade. A state machine <em>version</em> selects the rules by which commands are

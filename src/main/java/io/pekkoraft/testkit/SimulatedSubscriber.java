@@ -34,9 +34,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  * one command form a <em>notification</em>. Create a subscriber with {@code Cluster.subscribe}.
  *
  * <p>The simulation fails if the subscriber misses a value without receiving an error, or receives
- * a value twice or out of order. By the end of the simulation, a subscriber that has neither failed
- * nor crashed must have received all values, unless the group has permanently lost its quorum. Only
- * the test's thread may use this class.
+ * a value twice or out of order. After the test, a subscriber that has neither failed nor crashed
+ * must catch up with the values published so far, unless the group has permanently lost its quorum.
+ * Only the test's thread may use this class.
  *
  * @param <T> the type of the values that the subscriber keeps. Values of other types are left out
  */

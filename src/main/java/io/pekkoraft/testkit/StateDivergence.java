@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 /**
  * The error that fails a simulated run when the same commands have led to different states, or when
- * the state read from a snapshot differs from the state that was written.
+ * the state that a peer restores from a snapshot differs from the state that was written.
  *
  * <p>{@link Simulation} repeats a failed run with the same seed. If the two runs differ, it
  * normally reports that the test is not deterministic. A {@code StateDivergence} is reported even

@@ -240,8 +240,8 @@ public final class StateMachineTestKit<State> {
    * Simulates a restart from a snapshot. The kit writes the state and the timers to a snapshot,
    * reads the snapshot back, and continues with the restored state and timers.
    *
-   * @throws AssertionError if the snapshot cannot be written, or does not read back as the same
-   *     state
+   * @throws AssertionError if the snapshot cannot be written or read, or if {@link
+   *     SnapshotFormat#verify} rejects the serialized state
    */
   public void restart() {
     states.check(applier.machineState(), format);

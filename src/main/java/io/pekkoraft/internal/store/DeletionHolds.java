@@ -51,7 +51,8 @@ public record DeletionHolds(List<Hold> holds, long knownTo, long expiredTo) {
   /**
    * Returns true if the keys of a deleted entry must be retained.
    *
-   * @param deletion the offset of the write that deleted the entry
+   * @param deletion the offset that is recorded for the deletion of the entry, or {@code
+   *     Long.MAX_VALUE} if the current write is deleting the entry
    * @param offset the offset of the entry itself
    * @param isIn returns true for each feed that contains the entry
    */

@@ -30,8 +30,9 @@ import java.util.Optional;
  *     counts as such a repair. Some requests, such as saving a snapshot, are normally rejected if
  *     their sender read the entity before that repair; see {@link EventRequest.Fenced}
  * @param lastOffsets the highest offset of the entity's entries in each {@link Feed}, keyed by the
- *     hash of the feed's {@code FeedTopic}. The entries that count are the requested events ({@link
- *     EventRequest.Inspect#events}), and the durable state or the record of its deletion
+ *     hash of a {@code FeedTopic} with the feed's kind and name. The entries that count are the
+ *     requested events ({@link EventRequest.Inspect#events}), and the durable state or the record
+ *     of its deletion
  * @param unreadTo 0 if all requested events were read. The events are read from the newest to the
  *     oldest. If a size limit was reached, the events up to this offset are missing from {@code
  *     lastOffsets}, so the caller must assume that they may have any tag

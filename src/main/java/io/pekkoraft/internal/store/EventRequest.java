@@ -232,7 +232,8 @@ public sealed interface EventRequest<R> {
 
   /**
    * A request that reads the stored state of one projection. It is not an {@link IdRequest}, so it
-   * is not queued behind other requests for the projection.
+   * is not queued behind other requests for the projection. However, it may have to wait until a
+   * large change of the projection has been applied completely.
    */
   interface ProjectionRead<R> extends ProjectionRequest<R> {
     String name();
@@ -523,10 +524,10 @@ public sealed interface EventRequest<R> {
    *     the sequence number, the version also detects new snapshots and durable states
    * @param keepsState true to keep a durable state that has the same persistence id
    * @param repairedAt see {@link Fenced#repairedAt}
-   * @param isRemoval true if projections that start later must ignore the entity, as after the
-   *     operator commands {@code delete-entity} and {@code erase}. If false, such a projection
-   *     reports a <em>gap</em> if the deleted events have left the database before it could read
-   *     them
+   * @param isRemoval true if projections that later start from scratch must ignore the entity, as
+   *     after the operator commands {@code delete-entity} and {@code erase}. If false, such a
+   *     projection reports a <em>gap</em> if the deleted events have left the database before it
+   *     could read them
    */
   record DeleteEntity(
       String persistenceId,
@@ -959,8 +960,8 @@ public sealed interface EventRequest<R> {
    * include the new entries for those queries.
    *
    * @param slice any slice of the group
-   * @param after the offset after which writes are reported. The result lists the topics of those
-   *     writes, which identify the feeds that may have new entries
+   * @param after the offset after which writes are reported. If the writer remembers those writes,
+   *     the result lists their topics, which identify the feeds that may have new entries
    * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Each offset contains a time
    *     (see {@link Offsets}), which the writer takes from a clock. If the request waits, the
    *     writer advances that clock to the time in this value. That time must not lie in the future,

@@ -123,9 +123,8 @@ public final class FeedRequests {
   public record NeededEvents(Feed feed, long after, long acceptedTo, long removedTo) {
     /**
      * The value of {@code removedTo} that ignores all removed entities. It is used for a projection
-     * that has not started to read the feed yet, and will therefore start after all removals so
-     * far. The same applies to a rebuild, in which a projection processes its input again from the
-     * beginning.
+     * that has yet to start reading the feed from scratch, and will therefore start after all
+     * removals so far.
      */
     public static final long ALL_REMOVALS = Long.MAX_VALUE;
 

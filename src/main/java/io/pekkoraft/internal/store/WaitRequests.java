@@ -36,9 +36,9 @@ public final class WaitRequests {
    * @param asOf the offset of the event group's latest write in the data against which the request
    *     was evaluated. The writer uses it to detect later writes that may already have ended the
    *     wait
-   * @param awaited the offset that a projection instance must commit before the answer can change.
-   *     It is empty if the reader is not waiting for the offset of a particular instance, for
-   *     example because the instance has not started
+   * @param awaited the offset that the reader is waiting for a projection instance to commit. It is
+   *     empty if the reader is not waiting for the offset of a particular instance, for example
+   *     because the instance has not started
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 

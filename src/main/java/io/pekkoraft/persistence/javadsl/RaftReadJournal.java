@@ -33,7 +33,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * includes all matching events that were acknowledged before the query started. It fails with a
  * {@link io.pekkoraft.RaftException} if one of the Raft groups that store the events does not
  * answer within {@code pekko-raft.persistence.timeout}. A live query waits for the group instead of
- * failing.
+ * failing, except while it looks up where to start for an {@code Offset.timestamp}.
  *
  * <p>Offsets are {@link Sequence}s. An offset from one query is valid for any other query, and a
  * query starts after the given offset. {@code Offset.noOffset()} and the sequence 0 select the

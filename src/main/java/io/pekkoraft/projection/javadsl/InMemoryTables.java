@@ -30,9 +30,8 @@ public final class InMemoryTables<R> {
   /**
    * Creates empty in-memory tables for a view.
    *
-   * @param system the actor system, which is used only to serialize the rows and to run the
-   *     handler. It needs no settings of this library, so the system of a plain {@code
-   *     ActorTestKit} is sufficient
+   * @param system the actor system that serializes the rows and runs the handler. It needs no
+   *     settings of this library, so the system of a plain {@code ActorTestKit} is sufficient
    */
   public static <R> InMemoryTables<R> of(ClassicActorSystemProvider system, View<R> view) {
     return new InMemoryTables<>(new MemoryView<>(system, view));

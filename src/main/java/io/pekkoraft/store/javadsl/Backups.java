@@ -215,7 +215,8 @@ public final class Backups {
   /**
    * Verifies a backup, and creates the data directories of a new cluster from it. Afterward, start
    * one node on each directory. This method blocks. If the process is killed, calling the method
-   * again with the same arguments resumes the restore.
+   * again with the same arguments resumes the restore. A restore that was almost finished may be
+   * resumable only for a limited time.
    *
    * @param progress a callback that is invoked by one thread at a time, which may not be the
    *     calling thread. If the callback throws an exception, the restore is canceled
@@ -267,7 +268,7 @@ public final class Backups {
    * <p>The application's own state machines may be restored to a state that is older than the given
    * time. Plain groups (groups whose peers the application spawns itself) are restored from a base
    * backup (full backup) before that time. Machine groups (groups that {@code ClusterRaft} runs)
-   * are restored from their last snapshot before that time; see {@link
+   * are restored from their last archived snapshot before that time; see {@link
    * RestoreResult#machineGroups}.
    *
    * @param archive the location of the archive, in the format of {@code

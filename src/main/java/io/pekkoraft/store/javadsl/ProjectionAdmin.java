@@ -150,7 +150,7 @@ public final class ProjectionAdmin {
    *
    * <p>The rebuild of a view ignores entities that were {@linkplain StoredEntities#delete deleted}
    * or {@linkplain StoredEntities#erase erased} as a whole before the rebuild. The new rows contain
-   * no data of these entities, and their events do not count as deleted events that require {@code
+   * no data of these entities, and the events that such a deletion removed do not require {@code
    * force}.
    *
    * <p>In the following cases, readers switch only when you call {@link #finishRebuild}:
@@ -398,7 +398,7 @@ public final class ProjectionAdmin {
    *
    * <p>A view keeps the rows that the instance has written, until the view is rebuilt. The view
    * becomes {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source
-   * has an event that the instance has not processed.
+   * in this event store has an event that the instance has not processed.
    *
    * <p>Unless the instance is already retired, the result fails with an {@link
    * IllegalStateException} in these cases:
@@ -410,7 +410,7 @@ public final class ProjectionAdmin {
    *   <li>The projection has no source other than those of this instance. To remove the whole
    *       projection, use {@link #drop} instead.
    *   <li>A rebuild is in progress.
-   *   <li>The instance has unprocessed events, and {@code force} is false.
+   *   <li>The instance has unprocessed events in this event store, and {@code force} is false.
    * </ul>
    *
    * @param instance the key of the instance's {@code ProjectionId}

@@ -41,8 +41,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * {@link #backups} never starts the store.
  *
  * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
- * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an
- * incompatible format.
+ * invalid. It throws an unchecked exception if the data directory cannot be opened, for example
+ * because it is corrupt or has an incompatible format.
  */
 @ApiMayChange
 public final class RaftStore implements Extension {
@@ -99,8 +99,8 @@ public final class RaftStore implements Extension {
    * backup) still contain the payloads.
    *
    * <p>The erasure first waits for each projection that has not yet processed deleted events, for
-   * at most half of {@code erase-within}. The nodes log which projections they are waiting for. In
-   * contrast, {@link StoredEntities#erase} limits this wait to the events of the entity that it
+   * up to about half of {@code erase-within}. The nodes log which projections they are waiting for.
+   * In contrast, {@link StoredEntities#erase} limits this wait to the events of the entity that it
    * erases.
    *
    * <p>The projection of a view (a read model) may have moved past an event without processing it,
@@ -112,9 +112,9 @@ public final class RaftStore implements Extension {
    *
    * @return a future that completes when all nodes have erased the data that was deleted before
    *     this call, which may take as long as rewriting all their data. If some nodes are down or
-   *     cannot erase, the future fails with an {@link IllegalStateException} that names these
-   *     nodes, and the other nodes have completed the erasure. Canceling the future stops the wait,
-   *     but not the erasure
+   *     have restarted during the call, the future fails with an {@link IllegalStateException} that
+   *     names these nodes, and the other nodes have completed the erasure. Canceling the future
+   *     stops the wait, but not the erasure
    */
   public CompletableFuture<Done> erase() {
     return Node.get(system)

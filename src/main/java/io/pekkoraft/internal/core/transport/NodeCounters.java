@@ -8,7 +8,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Counts of the messages from other nodes that this node has dropped, or has failed to handle,
  * since it started. A message is addressed to a peer (a member of a Raft group), to a service (a
- * named request handler), or to the node itself.
+ * named request handler), or to the node itself. {@link NodeMessage.Relayed} messages that are
+ * dropped during routing are not counted.
  *
  * @param unknownSenders the number of messages from a node that is unknown or may not send such a
  *     message, or from an address other than the known address of the sending peer

@@ -104,9 +104,9 @@ public sealed interface NodeMessage {
   /**
    * The reply to a {@link NodeRequest}.
    *
-   * @param content the reply, serialized by {@code ClientMessageFormat}. It is empty if the peer or
-   *     service does not run on the replying node, in which case the request has certainly had no
-   *     effect
+   * @param content the reply, serialized by {@code ClientMessageFormat}. Empty content means that
+   *     the peer or service does not run on the replying node or is about to be stopped, so the
+   *     request has had no effect
    */
   record Reply(String from, RequestId id, byte[] content) implements NodeMessage {
     /**

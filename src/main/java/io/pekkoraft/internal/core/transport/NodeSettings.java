@@ -30,10 +30,9 @@ public record NodeSettings(
     int maxPending,
     boolean acceptNewcomers) {
   /**
-   * How long a heartbeat or a heartbeat reply may be delayed, so that it can share one message with
-   * the heartbeats and replies that other Raft groups send to the same node. The value is the
-   * default tick duration of Pekko's scheduler. Because both a heartbeat and its reply may be
-   * delayed, a leader may receive the reply up to twice this time later.
+   * The time for which a node collects the heartbeats and heartbeat replies that its Raft groups
+   * send to the same node, so that they can share one message. The value is the default tick
+   * duration of Pekko's scheduler. Both a heartbeat and its reply may be delayed in this way.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 

@@ -78,10 +78,9 @@ public interface NodeTransport {
    *
    * @param bytes the approximate size of the message's content, which can also affect its priority.
    *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
-   *     the queued messages of other groups. A {@link NodeMessage.Ping} with a size above 0 waits
-   *     in the same queue as each {@link NodeMessage.NodeRequest}, and so does not overtake these
-   *     requests. The reply to that ping then normally shows that the earlier requests are no
-   *     longer in transit
+   *     the queued messages of other groups. In {@code TcpTransport}, a {@link NodeMessage.Ping}
+   *     with a size above 0 does not overtake any earlier {@link NodeMessage.NodeRequest}. The
+   *     reply to that ping then normally shows that the earlier requests are no longer in transit
    */
   void send(Address node, NodeMessage message, int bytes);
 
@@ -129,7 +128,7 @@ public interface NodeTransport {
   /**
    * Returns the approximate size of a Raft message's content in bytes, as the argument for {@link
    * #send}. A snapshot chunk always counts as a message of the maximum size, so that it is never
-   * treated as urgent and does not delay heartbeats.
+   * treated as urgent.
    */
   default int sizeOf(PeerMessage message) {
     if (message instanceof AppendEntries append) {

@@ -37,9 +37,9 @@ public interface PeerLocator {
 
   /**
    * Returns true if, according to this locator, the group runs a state machine of the application
-   * and cannot be expected to serve requests. Either the group is still being bootstrapped, or the
-   * application has registered the state machine on too few of the group's nodes for a quorum. The
-   * node's health checks ignore such a group.
+   * and cannot be expected to serve requests. Either the group is still being bootstrapped, or it
+   * lacks a quorum because too few of its replicas are on reachable nodes where the application has
+   * registered the state machine. The node's health checks ignore such a group.
    */
   default boolean isInactive(String group) {
     return false;

@@ -70,7 +70,7 @@ final class AdminGuard extends AllDirectives {
 
   /**
    * Describes what the server allows a client that has the admin token to do. The web console uses
-   * this to offer only the actions that will work.
+   * this to decide which actions to offer.
    *
    * @param payloads whether the client may read the application's data
    * @param changes whether the client may request changes

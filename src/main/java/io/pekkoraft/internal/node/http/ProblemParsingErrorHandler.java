@@ -10,9 +10,9 @@ import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
 /**
- * Responds with an {@link HttpProblem} when Pekko HTTP cannot parse a request. Such a request never
- * reaches a route, so {@link ProblemHandler} cannot handle it. The class is public only because
- * Pekko HTTP loads it by name.
+ * Responds with an {@link HttpProblem} when Pekko HTTP cannot parse the request line or the headers
+ * of a request. Such a request never reaches a route, so {@link ProblemHandler} cannot handle it.
+ * The class is public only because Pekko HTTP loads it by name.
  */
 @InternalApi
 public final class ProblemParsingErrorHandler extends ParsingErrorHandler {

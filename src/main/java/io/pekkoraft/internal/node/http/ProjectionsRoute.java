@@ -62,8 +62,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *                                            each instance is paused or stopped
  *   retire           {"instance", "force"?}  declares that an instance is no longer used; 409
  *                                            if it may be running, or has unprocessed events
- *   skip             {"instance", "offset"}  skips an event; 409 unless the instance is failing
- *                                            at this offset
+ *   skip             {"instance", "offset"}  skips the event at this offset, on which the
+ *                                            instance is failing
  *   skipped                                  lists the events that the projection has skipped
  *   set-offset       {"instance", "force"?,  makes a paused instance continue after an offset
  *                     "after" or "from"}     ("after"), or from a time ("from")

@@ -104,14 +104,15 @@ public record ClusterStatus(
    *
    * @param name the node's {@code pekko-raft.placement.node-name}. A node that the placement does
    *     not know may instead be named after its address or the id of one of its peers
-   * @param down true if the node does not respond although the cluster still expects it to run. The
-   *     value is normally false for a node without replicas that has left the cluster gracefully
+   * @param down true if the node does not respond although the cluster still expects it to run, or
+   *     if the node is {@code LOST} but still has replicas. The value is normally false for a node
+   *     without replicas that has left the cluster gracefully
    * @param replicas the number of replicas on the node, excluding a replica of the placement group
    * @param leaders how many of these replicas are the leaders of their groups
    * @param whyNoReplica an explanation, in full sentences, of why the node holds no replica
    *     although it is up
-   * @param disk the node's disk usage, or empty if the node has not reported it or keeps its data
-   *     in memory
+   * @param disk the node's disk usage, or empty if the node has not reported it or has no data
+   *     directory
    * @param info further details of the node, or empty if none are known, as is the case without
    *     Pekko Cluster
    */

@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One run of the erasure on this node: it removes from the node's files the bytes of all data that
- * was deleted before the pass started. {@link ErasureJob} creates the pass and calls {@link #step}
- * until the pass is complete. {@link ErasureSchedule} defines the deadline for the erasure.
+ * was deleted before the pass started, except for deleted events that the event store still retains
+ * for projections. {@link ErasureJob} creates the pass and calls {@link #step} until the pass is
+ * complete. {@link ErasureSchedule} defines the deadline for the erasure.
  *
  * <p>Deleted data can remain in several places, and the pass has one {@link State} for each: the
  * Raft logs and databases of the replicas, the files of the write-ahead log (WAL), the saved
@@ -116,8 +117,8 @@ final class ErasurePass {
 
   /**
    * Returns names that identify the node's current databases and its unfinished copies of replicas
-   * from other nodes. A pass covers only the databases and copies that the node had when the pass
-   * started, so a new name shows that another pass is needed.
+   * from other nodes. A pass may miss databases and copies that the node has received since the
+   * pass started, so a new name shows that another pass is needed.
    */
   static Set<String> holdings(ErasingNode node) {
     var names = new TreeSet<String>();

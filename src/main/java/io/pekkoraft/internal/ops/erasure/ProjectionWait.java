@@ -58,8 +58,9 @@ final class ProjectionWait {
   /**
    * The offset (the position in the order of all writes to the event store) up to which deletions
    * are waited for. It is the newest offset at the time of the first successful read, and then
-   * stays fixed, so that later deletions cannot prolong the wait. A wait for one entity uses this
-   * offset only if the erasure is forced.
+   * stays fixed, so that later deletions are not waited for. A wait for one entity, however, covers
+   * all deletions of that entity, and uses this offset only to limit the deletions that a forced
+   * erasure sweeps without waiting for the projections.
    */
   private CompletableFuture<Long> awaitedTo =
       CompletableFuture.failedFuture(

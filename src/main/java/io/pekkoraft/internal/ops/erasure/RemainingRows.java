@@ -42,9 +42,9 @@ import java.util.stream.Stream;
  *
  * <p>The check examines each <em>build</em> of a view: the rows that are being served, and the new
  * rows that a rebuild is filling by processing all events again. Projections without a view are not
- * checked, because the store neither holds their results nor can rebuild them. A view is normally
- * also reported if a <em>retired</em> instance of its projection did not read the swept events.
- * Retiring an instance declares that it will not run again.
+ * checked, because the store does not hold their results. A view is normally also reported if a
+ * <em>retired</em> instance of its projection did not read the swept events. Retiring an instance
+ * declares that it will not run again.
  *
  * <p>An operator or the application can <em>accept</em> a gap, which lets the view do without the
  * swept events. For example, a new view can then start although snapshot retention has deleted old

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 /**
  * The part of an {@link ErasurePass} that removes deleted data from one replica. It makes the
  * replica's Raft peer discard its log, and then makes RocksDB rewrite the replica's database files.
- * Each replica has its own state, so a replica that has to wait, for example for a leader, does not
- * delay the other replicas.
+ * Each replica has its own state, so the other replicas can advance while one replica has to wait,
+ * for example for a leader.
  *
  * <p>An erasure has a deadline. The {@code patience} parameters say which lagging followers the
  * pass still waits for: all of them, only those that are running, or none if the deadline is near.
@@ -262,9 +262,9 @@ final class ReplicaPass {
    * if such a copy has stored any of the replica's data in files on this node. These files may
    * contain deleted data.
    *
-   * <p>A copy that is making progress is left alone, because the source node has the same erasure
-   * deadline (see {@link ErasureSchedule}) and aborts the copy in time. A stalled copy is assumed
-   * to have lost its source, so its files are deleted if {@code patience} allows that.
+   * <p>This method leaves a copy alone while it is making progress. The source node aborts the copy
+   * if it delays that node's own erasure for too long (see {@link OldCheckpoint}). A stalled copy
+   * is assumed to have lost its source, so its files are deleted if {@code patience} allows that.
    */
   private boolean watchCopy(Patience patience) {
     var bytes = peer.replica().copiedBytes();
@@ -293,7 +293,7 @@ final class ReplicaPass {
     unswept = Optional.of(left);
     if (!left.isEmpty()) {
       // The group's writer (the actor that proposes its writes) removes the remaining keys. If the
-      // writer has failed to start, it tries again only when a request arrives. Send it a read
+      // writer has failed to start, it may not try again until a request arrives. Send it a read
       // request for that purpose, and ignore the reply.
       node.client().ask(new Describe(left.get(0)), TIMEOUT);
       return state;
@@ -325,8 +325,8 @@ final class ReplicaPass {
   /**
    * Makes the peer discard its Raft log, unless a follower may still need the entries and {@code
    * patience} requires waiting for that follower. The state {@code DISCARDING_LOG} ends when the
-   * write-ahead log has deleted all of {@code oldRecords}. Under load, the peer must discard its
-   * log several times, because one record may contain both entries that are discarded and newer
+   * write-ahead log has deleted all of {@code oldRecords}. Under load, the peer may have to discard
+   * its log several times, because one record may contain both entries that are discarded and newer
    * entries that are still kept.
    */
   private CompletionStage<Supplier<State>> discardLog(Patience patience) {

@@ -38,8 +38,8 @@ public record CleanupScope(
   public enum Data {
     /**
      * Deletes whole entities, with their events, snapshots and durable state. The queries for
-     * persistence ids no longer return the entity's id afterwards. If the entity's actor is
-     * running, its next write fails.
+     * persistence ids no longer return the entity's id afterwards. If the entity's actor is running
+     * and has stored events or a durable state in this store, its next write of such data fails.
      */
     ENTITIES,
     /**

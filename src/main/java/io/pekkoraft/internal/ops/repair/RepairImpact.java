@@ -101,8 +101,8 @@ final class RepairImpact {
     // Look for a snapshot whose state does not come from events in this store, so that no replay
     // can reconstruct it. There are two cases. Either the snapshot's sequence number is above that
     // of the last event, or it equals erasedAt. erasedAt is the sequence number that the last
-    // deletion of the whole entity has used up, or 0 if there was no such deletion. A snapshot with
-    // that number precedes the first event.
+    // deletion of the whole entity has used up, or 0. A snapshot with that number precedes the
+    // first event.
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())

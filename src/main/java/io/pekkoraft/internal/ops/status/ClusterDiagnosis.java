@@ -147,9 +147,9 @@ public final class ClusterDiagnosis {
 
   /**
    * Warns about nodes whose disk is filling up with a single replica of an event group (a Raft
-   * group that stores a share of the replicated journal's entities). Adding nodes cannot relieve
-   * such a disk, because only whole replicas are moved between nodes. The operator must enlarge the
-   * disks, or move the data to a journal with more groups.
+   * group that stores a share of the replicated journal's entities). Adding nodes does not make
+   * that replica smaller, because only whole replicas are moved between nodes. The operator must
+   * enlarge the disks, or move the data to a journal with more groups.
    *
    * <p>The warning is raised as soon as the data is larger than the free space, because the
    * operator needs time to act, and because re-creating a replica from another node needs room for

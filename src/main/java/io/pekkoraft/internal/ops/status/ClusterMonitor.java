@@ -155,8 +155,8 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Returns how the clock of this node compares with the clocks of the other nodes. The result is
-   * empty on a node that runs only plain groups (groups whose peers the application spawns itself),
-   * because such a node does not compare clocks.
+   * empty unless {@link #include} has been called, because only a node that takes part in the
+   * placement of groups (see {@link Placed}) compares clocks.
    */
   @InternalApi
   public Optional<ClockStatus> clock() {

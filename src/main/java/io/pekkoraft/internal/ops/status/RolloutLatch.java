@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Keeps a node with a new data directory (the directory in which the node stores its data) from
- * reporting itself ready until it is safe to stop another node.
+ * reporting itself ready while its missing replicas make it unsafe to stop another node.
  *
  * <p>A rolling update treats a ready node as the replacement of the node that it has just stopped,
  * and then stops the next node. If the replacement has an empty disk, the replicas of the stopped
@@ -41,9 +41,9 @@ public final class RolloutLatch {
   }
 
   /**
-   * Closes the latch. The latch then polls the cluster status in the background, and opens when it
-   * is safe to stop another node. The health check cannot do this polling itself, because its
-   * timeout is too short to query all peers.
+   * Closes the latch. The latch then polls the cluster status in the background, and opens when
+   * {@link StopRules#whyHoldRollout} finds no reason to wait. The health check cannot do this
+   * polling itself, because its timeout is too short to query all peers.
    *
    * @param placed completes when this node has learned which groups exist and may run its replicas.
    *     Polling starts then

@@ -50,9 +50,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * combines the responses. A data directory holds the data that a node stores, and has an id of its
  * own. {@link ClusterMonitor} creates a new collector for each collection.
  *
- * <p>Requests to peers and nodes time out after 2 seconds, so a status is produced even if some
- * nodes do not respond. {@link GroupRules} derives the state of each group, and {@link
- * ClusterDiagnosis} derives the problems.
+ * <p>Requests to peers and nodes have a timeout, so a status is produced even if some nodes do not
+ * respond. {@link GroupRules} derives the state of each group, and {@link ClusterDiagnosis} derives
+ * the problems.
  */
 final class StatusCollector {
   static final String SERVICE = "raft-usage/1";
@@ -298,8 +298,8 @@ final class StatusCollector {
   }
 
   /**
-   * Adds the node of a voter to the status, unless the node is already listed. The nodes of
-   * non-voting peers are not added, because the cluster does not depend on them.
+   * Adds the node of a voter to the status, unless the node is already listed. The nodes of other
+   * peers are not added.
    */
   private void locate(String group, Replica voter) {
     locations.putIfAbsent(

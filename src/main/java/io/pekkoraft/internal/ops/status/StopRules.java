@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Decides from the cluster status whether a node can be stopped safely, for example during a
- * rolling update. A node may be stopped if both of these conditions hold:
+ * rolling update. Once the groups are known, a node may be stopped if both of these conditions
+ * hold:
  *
  * <ul>
  *   <li>Each Raft group with a replica on the node has a quorum of healthy replicas on other nodes.

@@ -60,8 +60,7 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
    * concerns rows that no longer exist.
    *
    * <p>Such a report is omitted only if the same node also reports the instance for the remaining
-   * build. Otherwise, it is the node's only report of the instance, and omitting it would hide that
-   * the instance is running or failing there.
+   * build. Otherwise, omitting it could hide that the instance is running or failing there.
    *
    * @param buildNumber the number of the only build that still exists
    */

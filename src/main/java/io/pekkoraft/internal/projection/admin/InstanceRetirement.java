@@ -30,7 +30,8 @@ import org.apache.pekko.Done;
  * data from disk.
  *
  * @param state the projection's stored state that is currently in use, with all instances. The
- *     retirement fails if the instance has made progress since this state was read
+ *     retirement fails if the offset that is stored under {@code key} has changed since this state
+ *     was read
  * @param key the key of the instance's {@code ProjectionId}
  */
 public record InstanceRetirement(StoredProjection stored, ProjectionState state, String key) {

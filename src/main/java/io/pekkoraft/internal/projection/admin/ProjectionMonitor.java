@@ -95,7 +95,7 @@ public final class ProjectionMonitor {
   /**
    * Returns the status of all projections without details that could reveal application data, such
    * as exception messages. It is used, for example, for HTTP clients that are not authorized to
-   * read such data. Calls within one second share the same result.
+   * read such data. The result is cached for one second.
    */
   public CompletionStage<Listing> overview() {
     return overview.get();
@@ -196,8 +196,8 @@ public final class ProjectionMonitor {
 
   /**
    * Collects the instance reports of all nodes. Nodes without a data directory (local storage for
-   * Raft groups) hold no replicas, and are not connected to each other. Such a node therefore asks
-   * another node to collect the reports on its behalf.
+   * Raft groups) hold no replicas, and are not necessarily connected to each other. Such a node
+   * therefore asks another node to collect the reports on its behalf.
    */
   private CompletionStage<InstanceReports> askNodes() {
     if (placement.node().isEmpty()) {

@@ -48,8 +48,8 @@ public final class ProjectionReader {
 
   /**
    * Returns the events that a projection has skipped (passed without processing them) since it was
-   * created or rebuilt, oldest first. The stored list holds at most the first 1000 events. If the
-   * list has overflowed, the projection's status reports {@code Gap.MISSED}.
+   * created or rebuilt, oldest first. The stored list holds at most 1000 events. If the list has
+   * overflowed, the projection's status reports {@code Gap.MISSED}.
    */
   public CompletionStage<List<SkippedEvent>> skipped(String name) {
     return forCaller(existing(name).thenCompose(skipsOf(name)::list));

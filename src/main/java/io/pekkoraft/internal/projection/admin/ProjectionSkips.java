@@ -66,8 +66,8 @@ public record ProjectionSkips(
 
   /**
    * Returns the persistence id and sequence number of a skipped event. If the skip record does not
-   * contain them, the event is looked up by its offset, which is possible until the event is
-   * deleted.
+   * contain them, this method tries to look the event up by its offset. The result is empty if, for
+   * example, the event has been deleted or is not from this event store.
    */
   private static CompletionStage<Optional<SkipRecord.Event>> eventOf(
       SkipRecord skip, FeedLookup source) {

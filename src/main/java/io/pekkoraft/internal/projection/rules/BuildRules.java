@@ -128,8 +128,8 @@ final class BuildRules {
   /**
    * Returns the sources (tags and entity types) of the currently served build if {@code next}
    * replaces it with a build that has no recorded sources yet, for example because no instance has
-   * started. Otherwise the list is empty. An instance is the part of a projection that has one
-   * {@code ProjectionId}.
+   * started. Otherwise, or if the projection is being dropped, the list is empty. An instance is
+   * the part of a projection that has one {@code ProjectionId}.
    *
    * <p>These sources are stored with the new build, so that the store knows which sources that
    * build still has to read. When an entity deletes events that a projection still has to read, the

@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
  * that changes rows of the view. A view is a set of tables in the event store that the projection
  * fills.
  *
- * <p>The projection's handler holds no locks. Its commit succeeds only if the offsets, rows and key
+ * <p>The handler of a view holds no locks. Its commit succeeds only if the offsets, rows and key
  * ranges that it has read are unchanged. For example, if two instances read the same counter row
  * and both increment it, the second commit fails with {@code CONFLICT}, and that instance has to
  * read the row again. The view is therefore the same as if the handlers had run one after the other
@@ -57,7 +57,7 @@ import java.util.stream.Collectors;
 final class CommitRules {
   /**
    * The size limit for one write of a backfill, in bytes. The write stops after the row that
-   * exceeds this limit, so it nearly always fits into one Raft command.
+   * exceeds this limit, so it nearly always fits into one Raft command of the default size.
    */
   private static final int BACKFILL_BYTES = 64 << 10;
 
@@ -70,7 +70,7 @@ final class CommitRules {
   private final ViewRowReader rows;
 
   /**
-   * The revision of the rows that the request writes. A later commit detects from a row's revision
+   * The revision of the rows that a commit writes. A later commit detects from a row's revision
    * whether the row has changed since it was read.
    *
    * <p>The event store gives each write an increasing number, its <em>store offset</em>, which must
@@ -213,8 +213,8 @@ final class CommitRules {
    * <p>There is a fast path if the latest change to the view's rows was made by the run that is now
    * committing. The reads of a run reflect its previous commit, even if a follower served them (see
    * {@link LocalReadRule}). Nobody else has changed a row since that commit, so all rows are still
-   * as the run read them. In this case, a row is looked up again only if its index entries or its
-   * view version may be needed.
+   * as the run read them. In this case, a row that was read by key is looked up again only if its
+   * index entries or its view version may be needed.
    *
    * <p>The transaction's <em>reservation</em> identifies its run. A run that keeps conflicting with
    * other runs also uses the reservation to ask for the right to commit next.

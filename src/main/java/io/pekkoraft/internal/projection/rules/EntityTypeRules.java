@@ -29,13 +29,14 @@ import java.util.List;
  */
 record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   /**
-   * Checks that the instance keeps all entity types that its slices have been read with. It may add
-   * an entity type, but not to slices that it takes over from another instance. The check applies
-   * to offsets of the type {@code Sequence}.
+   * Checks that an instance that continues to read an entity type in some slices also keeps the
+   * other entity types that these slices have been read with. The instance may add an entity type,
+   * but not to slices that it takes over from another instance. The check applies to offsets of the
+   * type {@code Sequence}.
    *
-   * @throws SequenceConflict if the instance would continue reading slices with fewer entity types
-   *     than they have been read with, or if it would take slices over from another instance and
-   *     add an entity type at the same time
+   * @throws SequenceConflict if the instance would continue reading slices with some but not all of
+   *     the entity types that they have been read with, or if it would take slices over from
+   *     another instance and add an entity type at the same time
    */
   void requireSameTypes() {
     for (var instance : state.instances()) {
@@ -104,11 +105,11 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   /**
    * Checks that the offset of an instance that adds an entity type (see {@link
    * SliceHandover#addsType}) has not advanced since the instance started. The instance will skip
-   * all events of the added type up to its current offset. When the instance starts, it therefore
-   * verifies that this is safe, for example because there are no such events. If the offset has
-   * advanced since then, the instance could miss events of that type.
+   * all events of the added type up to its current offset. {@code GapDetector.admit} decides
+   * whether that is acceptable, based on the offset with which the instance started. If the offset
+   * has advanced since then, the instance could miss further events of that type.
    *
-   * @param checkedTo the offset that the instance had at the time of that verification
+   * @param checkedTo the offset with which the instance started
    * @throws SequenceConflict if the offset has advanced since then, for example because the same
    *     instance is still running on a node with the previous release
    */

@@ -39,10 +39,10 @@ import org.apache.pekko.Done;
  *       no longer refers to the blob.
  * </ol>
  *
- * During the third step, reads of the view wait, and any write to the projection first continues
- * that step. The second step also stores a mark that requests a sweep (the writer's background
- * work) for the projection, and a sweep applies the remaining pieces. A new writer finds this mark
- * in the data, so it finishes the change even after a restore from a backup.
+ * During the third step, requests to read the affected rows wait, and any write to the projection
+ * first continues that step. The second step also stores a mark that requests a sweep (the writer's
+ * background work) for the projection, and a sweep applies the remaining pieces. A new writer finds
+ * this mark in the data, so it finishes the change even after a restore from a backup.
  */
 final class ViewChange {
   /**

@@ -32,13 +32,14 @@ import java.util.Optional;
  * be idle. This class therefore looks for the last entry of the feed up to the goal. For example,
  * suppose that the goal is offset 900 and an instance is at 700. If its feed has no entry from 701
  * to 900, the instance is not behind. If the last such entry is 820, the reader waits until the
- * instance has committed 820.
+ * instance has committed 820. In a feed of durable states, entries after the goal count too,
+ * because a state moves to a new offset with each change.
  *
  * <p>This class sees only the data of the Raft group that stores the view. If other Raft groups
  * would have to be searched for unprocessed entries, this class leaves the decision to the reader's
- * node. It also does so if the view is not behind, but may lack events. For example, the projection
- * may have <em>skipped</em> an event on which its handler failed, or an event may have been deleted
- * before the projection read it.
+ * node. It can also do so if the view is not behind, but may lack events. For example, the
+ * projection may have <em>skipped</em> the awaited event because its handler failed, or an event
+ * may have been deleted before the projection read it.
  */
 final class WaitRules {
   /**

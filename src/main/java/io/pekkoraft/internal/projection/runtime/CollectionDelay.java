@@ -19,7 +19,7 @@ import org.apache.pekko.Done;
  * the view, which doubles the cost of a write. So when the store notifies the query of new events,
  * a <em>pause</em> normally begins. The query still delivers those events and all older ones at
  * once. Only the events that are written during the pause wait, and are delivered together when it
- * ends. A pause therefore delays neither a backlog nor the first event after a quiet period.
+ * ends. A pause therefore does not delay a backlog.
  *
  * <p>A reader on any node waits by sending a request to the leader of the view's Raft group, so
  * only that leader is aware of the reader. During a pause, the instance therefore keeps a {@link

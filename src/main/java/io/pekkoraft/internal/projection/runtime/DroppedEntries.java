@@ -36,11 +36,11 @@ import org.slf4j.LoggerFactory;
  * envelope if an adapter or a filter in the source drops it, or if it belongs to the slices of
  * another instance.
  *
- * <p>Without this class, such entries would count as unprocessed until the next envelope is
- * committed. The projection's status would show a lag, and readers that wait for the projection's
- * view (its tables in the event store) to catch up would keep waiting. The store would also keep
- * deleted events for longer, because it retains them for a projection that has not processed them
- * yet.
+ * <p>Without this class, such entries could count as unprocessed until the next envelope is
+ * committed. The projection's status would then show a lag, and readers that wait for the
+ * projection's view (its tables in the event store) to catch up would keep waiting. The store would
+ * also keep deleted events for longer, because it retains them for a projection that has not
+ * processed them yet.
  *
  * <p>An entry that a query has read but that has not arrived at the run may have been dropped, but
  * it may also still be inside a {@code mapAsync} stage of the application. The offset is therefore

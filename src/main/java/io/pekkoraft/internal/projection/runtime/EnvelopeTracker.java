@@ -254,8 +254,8 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   }
 
   /**
-   * Returns true if the envelope's offset is a {@link Sequence} and the latest read of a query has
-   * returned stored events or durable states beyond it, so that further envelopes will probably
+   * Returns true if the envelope's offset is a {@link Sequence} and the latest read of a live query
+   * has returned stored events or durable states beyond it, so that further envelopes will probably
    * follow immediately.
    */
   boolean hasReadBeyond(ReceivedEnvelope<E> received) {

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * If neither a retry nor a skip applies, the {@link ProjectionRun} (the current execution of the
  * projection instance) fails.
  *
- * <p>Failures of the run's own requests to the event store are not passed to this class, so they
- * never cause it to retry or skip an envelope.
+ * <p>Apart from the rejection of rows that cannot be stored, a failure of the run's own requests to
+ * the event store never causes this class to retry or skip an envelope.
  */
 final class HandlerRecovery<E> {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRecovery.class);

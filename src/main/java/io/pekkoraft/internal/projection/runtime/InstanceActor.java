@@ -65,9 +65,8 @@ import org.slf4j.LoggerFactory;
  * offsets form one <em>build</em>, and the new rows with their offsets form another. Each actor
  * sees only the build that its {@link BuildSelector} selects.
  *
- * <p>An actor starts a run only after its previous run has terminated, so the handlers of its runs
- * never overlap. The actor does not call application code, so it stays responsive while a handler
- * blocks.
+ * <p>An actor starts a run only after its previous run has terminated. The actor does not call
+ * application code, so it stays responsive while a handler blocks.
  */
 final class InstanceActor<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceActor.class);
@@ -432,9 +431,9 @@ final class InstanceActor<O, E> {
    * (see {@code SliceHandover}).
    *
    * <p>The read may be stale. If the response is missing a write that this instance has already
-   * seen, then either the responding replica is behind, or the write is lost. A write can be lost
-   * if the Raft group that stores the state is recovered after losing its quorum. A second,
-   * linearizable read distinguishes the two cases.
+   * seen, the responding replica may merely be behind. A second, linearizable read therefore checks
+   * whether the write is really gone. For example, a write can be lost if the Raft group that
+   * stores the state is recovered after losing its quorum.
    */
   private Behavior<Message> poll() {
     var key = Optional.of(id.key());

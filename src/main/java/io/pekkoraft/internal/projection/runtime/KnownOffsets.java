@@ -37,8 +37,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * another instance has since moved past. The source then repeats envelopes that have already been
  * processed. The revisions do not prevent a second commit for them, because this run may already
  * know the latest revision. The run therefore normally drops envelopes whose offsets are numbers
- * and are not beyond the <em>position</em> of their partition, which is the offset of the latest
- * envelope that was not dropped, or else the stored offset.
+ * and are not beyond the <em>position</em> of their partition. The position starts at the stored
+ * offset, and moves when the run accepts an envelope or adopts a newer stored offset.
  *
  * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
  * commits and the source's own threads all need synchronous results. The monitor is held while the

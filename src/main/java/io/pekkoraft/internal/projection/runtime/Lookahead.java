@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * envelope when the run stops, and drops it.
  *
  * <p>The stage does not use a timer. It sends itself an asynchronous callback, which the stream
- * runs as soon as it has no synchronous work left.
+ * runs after its current batch of synchronous work. Pekko limits the size of a batch, so the first
+ * envelope is not guaranteed to be held until the second arrives.
  */
 final class Lookahead<T> extends GraphStage<FlowShape<T, T>> {
   private final FlowShape<T, T> shape =

@@ -24,7 +24,7 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
  * tables in the event store that a projection fills. Its rows are committed together with the
  * offset.
  *
- * <p>Each {@link ProjectionRun} (one execution of a projection instance) calls {@link #create} to
+ * <p>A {@link ProjectionRun} (one execution of a projection instance) calls {@link #create} to
  * obtain its own handler and stream stages.
  */
 public abstract class ProcessingStrategy<E> {

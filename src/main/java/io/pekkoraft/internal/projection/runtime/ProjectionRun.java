@@ -64,11 +64,11 @@ import scala.concurrent.ExecutionContextExecutor;
  * of a projection that has one {@code ProjectionId}. Its {@link InstanceActor} creates a new run
  * for each start or restart, and decides what happens after the run has finished.
  *
- * <p>A run performs these steps in order:
+ * <p>Unless the instance is paused, a run performs these steps in order:
  *
  * <ol>
- *   <li>It records its instance in the event store, and stores the initial offset if the instance
- *       is new.
+ *   <li>It records its instance in the event store, and stores the initial offset, if any, of a new
+ *       instance.
  *   <li>It starts the handler.
  *   <li>It opens the source at the stored offset, and streams the envelopes through the {@link
  *       ProcessingStrategy}.
@@ -307,10 +307,11 @@ final class ProjectionRun<O, E> {
 
   /**
    * Asks the application for the initial offset and stores it, if the source provides an initial
-   * offset, the store has no offset record for the instance yet, and the build does not stem from a
-   * rebuild. The application typically reads that offset from the database table in which the
-   * projection kept its offsets before it was migrated to this library. If the application returns
-   * no offset, that result is stored too, because the table may no longer exist at the next start.
+   * offset, the store has no offset record yet for the instance or for any partition, and the build
+   * does not stem from a rebuild. The application typically reads that offset from the database
+   * table in which the projection kept its offsets before it was migrated to this library. If the
+   * application returns no offset, that result is stored too, because the table may no longer exist
+   * at the next start.
    *
    * @return the failure to obtain the offset if {@link #postponeIfSlicesMayMove} has postponed that
    *     failure, or empty otherwise
@@ -541,8 +542,8 @@ final class ProjectionRun<O, E> {
 
   private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
     stop();
-    // Prefer the recorded failure to the stream's failure, because a Scala future wraps an Error in
-    // another exception, which would hide the Error's message from the operator.
+    // If the stream's failure wraps the recorded failure, use the recorded one. A Scala future
+    // wraps an Error in another exception, which would hide the Error's message from the operator.
     var cause =
         runState
             .failure()

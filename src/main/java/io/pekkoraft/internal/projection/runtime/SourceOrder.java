@@ -35,14 +35,15 @@ import org.jspecify.annotations.Nullable;
  *       holds each envelope back briefly, and drops the first if the second follows immediately.
  *   <li>The source <em>reorders</em> envelopes, so that offset 5 follows offset 10. When envelope
  *       10 arrives, this case cannot be distinguished from a filter that has dropped envelope 5.
- *       When envelope 5 arrives, the run starts no further commits. If a commit that passes offset
- *       5 has already started, the {@link Violation} reports that an event is lost.
+ *       When envelope 5 arrives, the run commits no new offset. If a commit that passes offset 5
+ *       has already started, the {@link Violation} reports that an event is lost.
  *   <li>The source <em>repeats</em> envelopes. This is allowed for at-least-once processing.
  * </ul>
  *
- * <p>In a few cases, such as at-most-once processing, an envelope may have the same offset as the
- * previous one; {@link #verifySameOffset} lists them. This class is thread-safe, because the
- * queries, the stream and the commits may run on different threads.
+ * <p>Some checks apply only to certain types of offsets. In a few cases, such as at-most-once
+ * processing, an envelope may have the same offset as the previous one (see {@link
+ * #verifySameOffset}). This class is thread-safe, because the queries, the stream and the commits
+ * may run on different threads.
  */
 final class SourceOrder {
   /**
@@ -90,8 +91,8 @@ final class SourceOrder {
   private final Guarantee guarantee;
 
   /**
-   * For each tracked query in the source (see {@link #opens}), the offset up to which the query has
-   * emitted all its results. A query is identified by its feeds, such as the events of one tag.
+   * For each tracked query in the source (see {@link #opens}), the offset that the query has
+   * reached. A query is identified by its feeds, such as the events of one tag.
    */
   private final Map<List<Feed>, Long> queryPositions = new HashMap<>();
 
@@ -210,11 +211,11 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // Accept an equal offset in three cases:
-    // 1. The envelope is a part of an event that an event adapter has split. Unlike a split in the
-    // source, this is safe. The event store normally gives each part an offset of its own. If there
-    // are more parts than available offsets, the remaining parts share the event's offset minus
-    // one. A restart after that offset reads the event again, so no part is lost.
+    // Accept an equal offset without further checks in three cases:
+    // 1. An event adapter has split an event, and the envelope is a part without an offset of its
+    // own (see ReceivedEnvelope). Unlike a split in the source, this is safe. Such a part has the
+    // event's offset minus one. A restart after that offset reads the event again, so no part is
+    // lost.
     // 2. The source has a current query of durable states (see hasCurrentStates).
     // 3. The projection is at-most-once, and may therefore lose an envelope.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {

@@ -30,10 +30,10 @@ import org.apache.pekko.stream.javadsl.Source;
  * mapAsync}, could be lost.
  *
  * <p>The check opens the source a second time, beside the stream of the {@link ProjectionRun} (one
- * execution of a projection instance). It replaces the source's live queries with current queries,
- * which complete at the end of the stored entries. In a stream, the completion signal follows the
- * elements through every stage. So if the source completes without emitting an envelope, it has
- * dropped all entries.
+ * execution of a projection instance). It replaces each live query that reads by offset with a
+ * current query, which completes at the end of the stored entries. In a stream, the completion
+ * signal follows the elements through every stage. So if the source completes without emitting an
+ * envelope, it has dropped all entries.
  */
 final class SourceTrial<O, E> implements QueryObserver {
   /**

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
  *     is no consent. The consent is not written to an export file of the event store, so after an
  *     import the operator has to consent again
  * @param starts the stored {@link Start}s of the tags and entity types that the build reads
- * @param rejections the instances that could not start because of a gap, if the projection fills a
- *     view (a set of tables in the event store)
+ * @param rejections the instances that could not begin to read their first source because of a gap,
+ *     if the projection fills a view (a set of tables in the event store)
  */
 public record ProjectionGap(
     long acceptedTo,

@@ -368,9 +368,9 @@ public final class ProjectionRequests {
    * A summary of one page of a query that a handler has read, with which the store checks at commit
    * time that the page is unchanged.
    *
-   * <p>A row that is added to the page or changed in it has a higher revision than all rows that
-   * were read. If rows are only removed from the page, the count decreases. So the count and the
-   * highest revision are enough to detect any change.
+   * <p>A row that a commit adds to the page or changes in it has a higher revision than all rows
+   * that were read. If rows are only removed from the page, the count decreases. So the count and
+   * the highest revision are enough to detect any change that a commit has made.
    *
    * @param end the position at which the next page starts, or empty for the last page
    * @param count the number of rows in the page

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  *
  * <p>The offsets and rows of a projection belong to a <em>build</em>, which starts when the
  * projection is created or rebuilt. Readers see the <em>served</em> build. The rebuild of a view
- * fills a second build next to the served build, and the readers switch to the second build when it
- * has caught up. An object of this class describes one build, and refers to the second build
+ * fills a second build next to the served build, and the readers switch to the second build when
+ * the rebuild finishes. An object of this class describes one build, and refers to the second build
  * through {@code rebuilding}.
  *
  * <p>A {@link Feed} describes what one query of the store reads, such as a tag or a slice range of
@@ -219,8 +219,8 @@ public record ProjectionState(
    *
    * @param key the key of the instance's {@code ProjectionId}
    * @param sources the queries of this store that the instance reads, such as tags or slice ranges.
-   *     Only a limited number of queries is listed individually. The list is empty if the instance
-   *     reads an external source, such as Kafka
+   *     Only a limited number of queries is listed individually. An external source, such as Kafka,
+   *     is not listed
    * @param ownership the slices that the instance <em>owns</em>, which means that it records how
    *     far they are processed. The instance has one {@link Share} for each such range of slices
    * @param isGivenUp true if the instance has been declared to no longer run, for example with

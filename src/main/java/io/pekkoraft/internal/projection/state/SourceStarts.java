@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * rebuild starts. A projection runs as one or more instances, which divide that input among
  * themselves.
  *
- * <p>An entity is <em>removed</em> when it is deleted as a whole, either by an operator with the
- * command {@code delete-entity} or {@code erase}, or by the application through {@code
+ * <p>An entity is <em>removed</em> when it is deleted as a whole, for example by an operator with
+ * the command {@code delete-entity} or {@code erase}, or by the application through {@code
  * StoredEntities}. Its events are then marked as deleted, and are <em>swept</em> (physically
  * deleted) in the same write or later. Normally, a build has a <em>gap</em> if events were swept
  * before it had read them, and its status then reports it as incomplete. If the events of every
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * {@linkplain #isFromScratch from scratch}, the start is normally the offset of the store's latest
  * write, taken after an instance has added the source to the projection's stored state, and before
  * any instance reads from the source. In other builds, it is {@link #BEGINNING}. The build receives
- * no event of an entity that was removed up to the start, even if the event is still stored.
+ * no event that a removal up to the start has deleted, even if the event is still stored.
  *
  * <p>If an entity is removed after the start, the store delays the sweep of its events until the
  * build has processed them. That delay is limited, and a sweep of unprocessed events causes a gap.

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param tables all tables that any release has declared in this build, sorted by name
  * @param lastWriter the number of the run that changed rows last, or 0 if an operator did or no run
  *     has changed rows yet. When a run commits a transaction, the store checks that the rows that
- *     the transaction has read are unchanged. The store can omit most of that check for the last
+ *     the transaction has read are unchanged. The store can omit part of that check for the last
  *     writer, because nobody else has changed a row since that run's previous commit
  * @param newest of the releases that have started, the release that declares the highest version of
  *     the view. This value protects rows from older releases. For example, while {@code newest} has

@@ -28,7 +28,8 @@ import java.util.Optional;
  * "b", and the positions do not show that. A goal therefore also specifies which sources the view
  * must read, and is not reached until the view reads them.
  *
- * <p>All persistence ids and source names in a goal include the prefix of their namespace (tenant).
+ * <p>The persistence id of an {@link Event} and the sources of a {@link Current} include the prefix
+ * of their namespace (tenant).
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({

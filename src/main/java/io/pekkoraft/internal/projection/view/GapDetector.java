@@ -87,8 +87,9 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * </ul>
    *
    * The second case is checked for a projection with a view (a read model in the event store), and
-   * for an instance that reads by slices and adds an entity type. It is not checked if an operator
-   * or the application has set the offset of a projection with a view. Where the second case is not
+   * for an instance that reads only by slices and adds an entity type. It is not checked if an
+   * operator or the application has set the offset of a projection with a view, and it is not
+   * checked against a stored offset that is not a {@code Sequence}. Where the second case is not
    * checked, this method lets an instance add a feed even if the instance then skips events.
    *
    * @param begunIn the projection's stored state at the time when the instance last started or
@@ -187,9 +188,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    * therefore searches for such an entity, and records a gap if there is one. The gap counts as
    * accepted if {@code beginning} accepts gaps, and as missed otherwise.
    *
-   * <p>The search overlooks no tag with a lower start offset. A tag is recorded as a source before
-   * its start offset is determined, so such a tag was recorded before {@code end} was determined.
-   * This method reads the recorded sources later than that.
+   * <p>The search covers the other tags that the store has recorded as sources. A tag is recorded
+   * before its start offset is determined, and this method reads the recorded sources after {@code
+   * end} was determined. So the search also covers a tag that another instance has just started to
+   * read at a lower start offset.
    *
    * @param end the store's last offset as the caller has just read it, or 0 if the build is not
    *     from scratch
@@ -477,7 +479,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   /**
    * Finds the latest swept events among the needed events. Only the event groups (Raft groups of
    * the event store) that store the slices of these feeds are asked, so that another group's outage
-   * cannot stall the projection.
+   * cannot stall this search.
    */
   private CompletionStage<List<SweptEvent>> lastSwept(
       List<NeededEvents> needed, boolean mayBeStale) {

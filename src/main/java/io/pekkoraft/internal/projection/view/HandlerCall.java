@@ -51,8 +51,9 @@ public final class HandlerCall {
 
   /**
    * The keys whose puts were ignored because the call will be discarded anyway. A later read that
-   * might depend on such a put aborts the call. If the read returned the old value instead, a
-   * handler that loops until it sees its own change would never return.
+   * returns data to the handler aborts the call if it might depend on such a put. If the read
+   * returned the old value instead, a handler that loops until it sees its own change would never
+   * return.
    */
   private final Set<String> leftOut = new HashSet<>();
 

@@ -30,9 +30,9 @@ import java.util.stream.IntStream;
  * The rows and ranges of rows that one transaction of a view (a read model in the event store) has
  * loaded from the store. Only one thread at a time may use an object of this class.
  *
- * <p>The rows are read at different times, so they may be inconsistent with each other. In that
- * case the store, which validates the reads when the transaction commits, rejects the commit, and
- * the transaction is retried.
+ * <p>The rows are read at different times, so they may be inconsistent with each other. The store
+ * validates the handler's reads when the transaction commits. If one of them is outdated, the store
+ * rejects the commit, and the transaction is retried.
  */
 final class LoadedRows {
   /**

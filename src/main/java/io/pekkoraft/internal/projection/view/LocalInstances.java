@@ -45,8 +45,9 @@ public final class LocalInstances implements Extension {
    *     maximum number of restarts, or it cannot start because it is misconfigured
    * @param failuresInARow the current count of failures, such as those of the instance's stream or
    *     its handler. The count is reset, for example, by a commit or a long idle period
-   * @param committed the number of envelopes that the instance has committed since it was started
-   *     on this node
+   * @param committed the number of envelopes that the reporting actor has committed since the
+   *     instance was started on this node. An instance that fills a view (a read model in the event
+   *     store) has two actors, which count separately
    * @param pendingSince normally the creation time of the oldest envelope that the instance has
    *     received but not yet both handled and committed
    */

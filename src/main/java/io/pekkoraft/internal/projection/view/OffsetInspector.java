@@ -86,7 +86,7 @@ public final class OffsetInspector {
   /**
    * Returns the lag of the given positions, each of which records how far a tag or a slice range is
    * processed. The lag is the age in milliseconds of the oldest entry that has not been processed.
-   * The result is 0 only if there is no such entry, and empty if the lag is unknown.
+   * The result is 0 only if the store reports no such entry, and empty if the lag is unknown.
    */
   public CompletionStage<Optional<Long>> lag(List<Position> positions) {
     if (positions.isEmpty()) {

@@ -19,8 +19,9 @@ import java.util.Optional;
  * compound key or index value, and its other conditions apply only to the next part.
  *
  * <p>For example, {@code within("ann").above(5)} selects the rows whose first part is "ann" and
- * whose second part is above 5. Its range starts after all positions that begin with the encodings
- * of "ann" and 5, and ends after all positions that begin with the encoding of "ann".
+ * whose second part is above 5. In a query by key, its range starts after all positions that begin
+ * with the encodings of "ann" and 5, and ends after all positions that begin with the encoding of
+ * "ann".
  */
 final class QueryBounds {
   private final ViewQuery.Parts<?> query;

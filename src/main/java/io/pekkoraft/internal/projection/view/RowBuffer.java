@@ -25,8 +25,8 @@ import java.util.Set;
  * event per round trip. So a call is discarded if it <em>misses</em> a row or a range, that is, if
  * it reads one that is not loaded yet. The later steps are then run as <em>trials</em>, only to
  * find out which rows they miss. All missing rows are loaded together, and the calls are repeated.
- * For 500 events that each update one row, this takes one read and one commit. Calvin calls this
- * technique a reconnaissance query (Thomson et al., 2012, §3.2.1).
+ * For 500 events that each update one small row, one read and one commit can be enough. Calvin
+ * calls this technique a reconnaissance query (Thomson et al., 2012, §3.2.1).
  *
  * <p>With this technique alone, a handler that makes 2,000 successive lookups would be called 2,000
  * times, because each call is aborted at the first lookup that misses. So after a few discarded

@@ -109,8 +109,8 @@ final class RowShape {
 
   /**
    * Returns the non-static, non-transient fields of a class, including the fields inherited from
-   * application classes. Fields with a dollar sign in their name are omitted, because a compiler or
-   * a Java agent has generated them.
+   * application classes. Fields with a dollar sign in their name are omitted, because compilers and
+   * Java agents use such names for the fields that they generate.
    */
   private static Stream<Field> fieldsOf(Class<?> type) {
     return Stream.<Class<?>>iterate(

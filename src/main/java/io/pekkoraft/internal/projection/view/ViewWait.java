@@ -33,7 +33,7 @@ import org.apache.pekko.Done;
  *
  * <p>A wait normally consists of one {@link AwaitView} request to the leader of the event group
  * (the Raft group) that stores the view. The request is a long poll: the leader <em>holds</em> it
- * until the projection's offsets have passed the goal. If the hold time expires first, the leader
+ * while it finds that the view is behind the goal. If the hold time expires first, the leader
  * responds with an <em>obstacle</em>, which describes why the view is still behind.
  *
  * <p>This class sends further requests in three cases:
@@ -225,8 +225,8 @@ final class ViewWait {
   }
 
   /**
-   * Completes the wait after the projection's offsets have passed the goal. The offsets do not
-   * prove that the events were processed, so the wait fails if a relevant event may have been
+   * Completes the wait once no events up to the goal are left for the projection to read. That does
+   * not prove that the events were processed, so the wait fails if a relevant event may have been
    * skipped (passed without processing it), or swept (physically removed) before the projection
    * read it. A wait for {@link WaitGoal.Current} normally ignores swept events whose loss the
    * application or an operator has accepted.

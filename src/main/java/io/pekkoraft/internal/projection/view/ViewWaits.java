@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Lets the readers of a view (a read model in the event store) wait until the view includes a given
- * write. A write is acknowledged before the view's projection has processed it, so a read
+ * write. A write can be acknowledged before the view's projection has processed it, so a read
  * immediately after the write might not reflect it.
  *
  * <p>This class validates the arguments and schedules the timeout. It creates a {@link ViewWait}

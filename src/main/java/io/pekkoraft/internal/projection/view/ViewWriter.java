@@ -69,8 +69,8 @@ public final class ViewWriter {
 
   /**
    * The number of conflicts after which a transaction asks for a {@link Reservation}. If the
-   * transaction then conflicts again, the event store reserves the next commit for it, so that
-   * competing instances cannot starve it.
+   * transaction then conflicts again, the event store blocks the commits of newer transactions for
+   * a limited time, to protect this transaction from starvation.
    */
   private static final int CONFLICTS_BEFORE_RESERVING = 1;
 
@@ -249,9 +249,9 @@ public final class ViewWriter {
    * Runs one transaction, and retries it until it no longer conflicts with other commits.
    *
    * <p>Only the first attempt may read rows without a quorum, for example from the local replica.
-   * The result of such an attempt is accepted only if it is a successful commit. Any other result,
-   * such as an exception from the handler, may have been caused by outdated or corrupt rows, so the
-   * transaction is repeated with linearizable reads.
+   * Such rows may be outdated or corrupt. A transaction that has read them is therefore repeated
+   * with linearizable reads if, for example, its first step fails with a non-fatal exception or its
+   * changes are too large.
    *
    * <p>The leader's validation of the reads cannot replace this repetition, for two reasons. First,
    * the leader compares only the revision numbers of rows, so it does not notice a corrupt value.

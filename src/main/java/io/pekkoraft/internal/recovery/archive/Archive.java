@@ -134,7 +134,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
    * Returns true if the archive generation's marker is still intact and the next generation has no
    * marker, which normally means that no later generation has started. In that case, the next
    * archiver will find all segments that were uploaded before this call, because it searches for
-   * segments only after it has created its own marker.
+   * the newest segment again after it has created its own marker.
    */
   boolean isNewest(ArchiveGeneration generation) {
     return has(generation) && !hasBegun(generation.number() + 1);

@@ -81,8 +81,8 @@ record ArchiveCatalog(
   }
 
   /**
-   * Computes a cluster ID from the IDs of the event groups. Group IDs are random, so different
-   * clusters have different IDs. A group gets a new ID when it is restored from a backup or
+   * Computes a cluster ID from the IDs of the event groups. Group IDs are random, so independently
+   * created clusters have different IDs. A group gets a new ID when it is restored from a backup or
    * recovered after the loss of its quorum, so the cluster then counts as a different cluster.
    */
   static long clusterIdOf(List<BatchPosition> positions) {

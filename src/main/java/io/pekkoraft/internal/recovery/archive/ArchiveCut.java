@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
  *
  * <p>A restore uses cuts to describe both its target and how far it has come. So does a standby,
  * which is a copy of the data that keeps applying new writes from the archive. Two restores that
- * have reached equal cuts have equal data, even if they started from different full backups.
+ * have reached equal cuts have equal data in their event groups, even if they started from
+ * different full backups.
  *
  * @param end the position in the archive: a segment (an uploaded object with a range of writes), an
  *     offset (a position in the order of all writes to the event store), and a time

@@ -64,7 +64,7 @@ import org.slf4j.LoggerFactory;
  * another cluster is writing to it.
  *
  * <p>This class also serves the operator's archive commands, and uploads the last writes during a
- * coordinated shutdown. It is thread-safe, and its methods do not block.
+ * coordinated shutdown. It is thread-safe, and its public methods do not block.
  */
 public final class ArchiveNode {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
@@ -402,7 +402,8 @@ public final class ArchiveNode {
 
   /**
    * Archives all events, and the effects of all commands to machine groups, that were acknowledged
-   * before this call. The stage fails if this node is not the archiver, or if an upload fails.
+   * before this call. Events can be skipped if the archive is new or has a gap; see {@link
+   * Archiver#catchUp}. The stage fails if this node is not the archiver, or if an upload fails.
    */
   CompletionStage<Archived> archiveAll() {
     return archiver
@@ -437,7 +438,7 @@ public final class ArchiveNode {
       new OffloadedJob(threads).start(system, "raft-archive-" + phase, upload);
     } catch (IllegalStateException terminating) {
       // Skip the upload. The actor system is terminating without waiting for the shutdown phases,
-      // so this node's Raft peers have stopped too.
+      // so this node's Raft peers are stopping or have already stopped.
       return CompletableFuture.completedStage(Done.done());
     }
     return clock

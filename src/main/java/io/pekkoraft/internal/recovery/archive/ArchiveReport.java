@@ -15,7 +15,7 @@ import java.util.Optional;
  * seen the segment, as evidence for later ownership checks.
  *
  * @param location the archive location that the reporting node is configured to use
- * @param lastSeen the newest segment that the node has read at that location
+ * @param lastSeen the last segment at that location that the node has recorded as seen
  * @param identityMatch whether the node's name and the path of its data directory (where it stores
  *     its data) are still the same as when it read that segment. A change suggests that the node
  *     runs on a cloned disk

@@ -21,10 +21,11 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
  * oldest. It reads each backup, and the segments up to the next backup, in the same way as a
- * restore. With the default settings, a pass covers 2 to 8 base backups and up to 240,000 segments.
- * The scrub therefore works in small portions, between which the other {@link BackgroundTasks} run.
- * It records its {@link Progress} in the {@link ArchiveCatalog}, so that another node can continue
- * the pass when it becomes the archiver (the node that writes the archive).
+ * restore. With the default settings, a pass can cover several base backups and about 240,000
+ * segments. The scrub therefore works in small portions, between which the other {@link
+ * BackgroundTasks} run. It records its {@link Progress} in the {@link ArchiveCatalog}, so that
+ * another node can continue the pass when it becomes the archiver (the node that writes the
+ * archive).
  *
  * <p>If a base backup is damaged, a restore can normally start from an older backup, but nothing
  * can replace the segments after the newest base backup. A <em>short pass</em> therefore normally
@@ -62,7 +63,7 @@ final class ArchiveScrub {
       @JsonProperty("checkpoint") Optional<String> resumeToken) {
     /**
      * The progress of an archive that has never been scrubbed. A new archive does not need a pass
-     * immediately, because each of its objects was read back after its upload.
+     * immediately, because its segments and base backups were read back after their upload.
      */
     private static final Progress NONE = new Progress(0, 0, 0, Optional.empty());
 

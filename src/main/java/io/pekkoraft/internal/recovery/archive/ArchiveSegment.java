@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * object. A segment covers the writes of all event groups (the Raft groups of the event store)
  * whose offsets are greater than {@code from} and at most {@code to}. An offset is a position in
  * the order of all writes to the event store. An atomic write of several events has one offset for
- * each event, and never has offsets on both sides of {@code to}.
+ * each event, and the {@link SegmentBuilder} avoids ending a segment within such a write.
  *
  * <p>Each group commits its writes in numbered batches, and maintains a running hash over those
  * batches, which a restore verifies. A segment stores whole batches, because the hash covers whole

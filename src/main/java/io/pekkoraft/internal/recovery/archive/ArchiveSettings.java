@@ -54,7 +54,7 @@ public record ArchiveSettings(
    * is due. A base backup can become outdated before {@link #baseInterval} has passed, for example
    * if much data has been written since. Without this minimum, a small store with many overwrites
    * would get thousands of base backups, all of which are listed in the {@link ArchiveCatalog} that
-   * is part of every upload.
+   * is part of every segment (an upload of new writes).
    */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));

@@ -194,9 +194,8 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * Returns a token that changes whenever the {@link #newest} state may have different snapshots of
-   * the application's state machines (see {@link ArchivedMachines}). Computing the token does not
-   * download any object.
+   * Returns a token that changes when the archive receives new snapshots of the application's state
+   * machines (see {@link ArchivedMachines}). Computing the token does not download any object.
    */
   public String snapshotsVersion() {
     var generation = catalog().generation();

@@ -128,8 +128,8 @@ public record ArchivedStops(Archive archive) {
    * again.
    *
    * @param standby the ID of the standby that takes over
-   * @return true if {@code end} is still the valid final segment and will now remain so, and this
-   *     standby has won any race with other standbys
+   * @return true if {@code end} was still the valid final segment after the promotion had been
+   *     recorded, and this standby has won any race with other standbys
    */
   public boolean promote(FinalSegment end, String standby) {
     if (!isStillTheEnd(end)) {
@@ -380,8 +380,9 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Invalidates all takeovers so far, including any takeover whose promotion could not be written
-   * to the archive. {@code ctl open --force} calls this method.
+   * Records a forced reopening, and revokes the recorded promotion. The record of the reopening
+   * lets {@link #standingOf} also reject a takeover whose promotion could not be written to the
+   * archive. {@code ctl open --force} calls this method.
    */
   void abandonPromotions() {
     OperatorNotes.ofReopenings(archive).add();

@@ -423,8 +423,9 @@ final class Archiver implements BackgroundJob {
 
   /**
    * Returns true if this node can keep writing to its archive generation. That requires that the
-   * generation is not ready to end, that the last object which this node wrote still exists, and
-   * that no other node reports that it has confirmed a later segment.
+   * generation is not ready to end, that its last confirmed segment (or its marker object, if there
+   * is no such segment yet) still exists, and that no other node reports that it has confirmed a
+   * later segment.
    */
   private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
     if (own.isEnding && own.changes.isEmpty()) {

@@ -29,8 +29,7 @@ import java.util.function.LongSupplier;
  * files, one chunk per step, and reads them back to verify them.
  *
  * <p>A step throws if the backup fails, or if this node is no longer writing the archive generation
- * in which the backup began. In that case, {@link #close} deletes the files of the incomplete
- * backup.
+ * in which the backup began. In that case, {@link #close} discards the incomplete backup.
  */
 final class BaseUpload implements BackgroundJob {
   private enum State {
@@ -218,7 +217,7 @@ final class BaseUpload implements BackgroundJob {
 
   /**
    * Deletes the files of an incomplete backup, except for the manifest, which lists the backup's
-   * files. {@link ArchiveExpiry} needs the manifests to find the folders of base backups when it
+   * files. {@link ArchiveExpiry} uses the manifests to find the folders of base backups when it
    * deletes the archive generation.
    */
   private void discard() {

@@ -59,8 +59,8 @@ interface ClosingNodes {
   Map<String, List<PeerId>> peersByGroup();
 
   /**
-   * Collects the reports of all nodes that respond. The order of the reports is the same on every
-   * node that calls this method. The future never fails.
+   * Collects the reports of all nodes that respond. The reports are ordered by the IDs of the
+   * nodes' peers. The future never fails.
    */
   CompletableFuture<List<Report>> survey();
 

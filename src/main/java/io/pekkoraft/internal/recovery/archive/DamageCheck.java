@@ -165,8 +165,7 @@ final class DamageCheck {
   /**
    * Returns the position in the archive at which the segment before {@code segment} ends. If the
    * catalog of that earlier segment is also missing or corrupt, only the segment's number is known,
-   * and the other fields of the position are 0. They are not needed, because no restore can reach
-   * the end of such a segment.
+   * and the other fields of the position are 0.
    */
   private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * even a persistence ID.
  *
  * @param base the folder of the base backup (a full backup in the archive) that the drill restored,
- *     or empty if the drill found no base backup
+ *     or empty if the drill found no base backup from which the newest writes can be restored
  * @param time the time at which the drill finished
  * @param failure the reason for the failure, as a message for an operator, or empty if the drill
  *     passed

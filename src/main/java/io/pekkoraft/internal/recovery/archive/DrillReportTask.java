@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The catalog contains the last result that was copied. A node that has just become the archiver
  * (the node that writes the archive) reads the reports backward from the newest until it reaches
- * that result, so no report is missed or applied twice. This class is not thread-safe.
+ * that result, and then copies the newer reports. This class is not thread-safe.
  */
 final class DrillReportTask implements BackgroundTasks.Task {
   private static final Logger LOG = LoggerFactory.getLogger(DrillReportTask.class);

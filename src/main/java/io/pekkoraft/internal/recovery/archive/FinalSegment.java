@@ -14,6 +14,6 @@ import java.util.Optional;
  * @param segment the number of the segment within the whole archive
  * @param object the name of the segment's object in the archive
  * @param machines the archive folder with the last set of snapshots of the machine groups (the
- *     groups of {@code ClusterRaft}); empty if the cluster has no machine group
+ *     groups of {@code ClusterRaft}); empty if no set was needed because there are no such groups
  */
 public record FinalSegment(long stop, long segment, String object, Optional<String> machines) {}

@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 
 /**
  * A node's durable record of the last segment (an uploaded object with a range of writes) that the
- * node has read from the backup archive, together with the node's name and data directory path at
- * that time. The record is stored in the file {@code archive-mark} in the data directory, which
- * holds the node's stored data.
+ * node has confirmed as stored in the backup archive, together with the node's name and data
+ * directory path at that time. The record is stored in the file {@code archive-mark} in the data
+ * directory, which holds the node's stored data.
  *
  * <p>The {@link OwnershipCheck}, which verifies that an archive belongs to this cluster, uses the
  * record to answer two questions that the archive's contents cannot answer:
@@ -56,8 +56,9 @@ final class LastSeenSegment {
    * Identifies the node and the path at which a data directory is in use. Two identities are the
    * same if their paths are equal and they have at least one name in common.
    *
-   * @param names the configured name of the node or, if no name is configured, its address and its
-   *     host name. One of these two may change when a pod or container is rescheduled
+   * @param names the configured name of the node, which may be empty. A Pekko Cluster node without
+   *     a configured name uses its address and its host name instead. One of these two may change
+   *     when a pod or container is rescheduled
    * @param path the real path of the data directory, with symbolic links resolved
    */
   record Identity(List<String> names, String path) {

@@ -98,8 +98,8 @@ final class MachineSetUploader {
 
   /**
    * Throws if the marker object, whose creation started the archive generation, is missing. This
-   * detects a missing mount, in which case uploads still succeed, but write their files to the disk
-   * underneath the mount point.
+   * detects a missing mount, in which case uploads may still succeed, but write their files to the
+   * disk underneath the mount point.
    */
   private void requireMounted(ArchiveGeneration generation) {
     if (!archive.has(generation)) {

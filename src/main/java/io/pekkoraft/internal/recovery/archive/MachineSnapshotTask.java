@@ -34,7 +34,8 @@ import java.util.function.Predicate;
  * <p>The job uploads a set when a machine group has changed, at most once per {@code
  * archive.machine-interval}. It does not wait for that interval when a new {@link
  * ArchiveGeneration} starts, when a group is created or deleted, or when {@link #storeNow} is
- * called. A failed upload is retried in the next run of the job.
+ * called. A failed upload is retried in the next run of the job, unless it was due only to a call
+ * of {@link #storeNow}.
  *
  * <p>If a snapshot cannot be fetched from a group, for example because the group has no leader, the
  * set is uploaded without it. That group's snapshot is then <em>missing</em>. Runs are reported as
@@ -299,8 +300,8 @@ final class MachineSnapshotTask implements BackgroundJob {
 
   /**
    * Requests a run which ensures that the newest snapshot set is intact, and includes all commands
-   * that were committed before this call. This method must be called between two steps of the job;
-   * see {@link OffloadedJob}.
+   * that were committed before this call in the groups that this node knows. This method must be
+   * called between two steps of the job; see {@link OffloadedJob}.
    *
    * @return the folder of the newest set; empty if no set was needed, because there is no machine
    *     group. The future fails if a group's snapshot is missing, or if this node is not the

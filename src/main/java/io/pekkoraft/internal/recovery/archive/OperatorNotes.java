@@ -14,8 +14,8 @@ import java.util.Optional;
  * stop accepting writes. There are two kinds of notes:
  *
  * <ul>
- *   <li>{@code erasures/N}: {@code ctl erase} has removed all deleted data from the files of the
- *       nodes.
+ *   <li>{@code erasures/N}: {@code ctl erase}, which removes deleted data from the files of the
+ *       nodes, has run.
  *   <li>{@code reopenings/N}: {@code ctl open --force} has allowed the former cluster to accept
  *       writes again, even if a standby was promoted. A standby that was promoted earlier may
  *       therefore lack acknowledged writes, so its promotion is no longer valid.
@@ -67,9 +67,10 @@ public final class OperatorNotes {
    * method writes two notes, so that one remains if the other is lost. With only one note, its loss
    * would go unnoticed, because a missing last note leaves no gap in the numbers.
    *
-   * <p>A promotion first writes its own object to the archive, and then reads the notes. This
-   * method uses the opposite order: it writes the notes, and then looks for a promotion. As a
-   * result, either the promotion finds the note, or this method finds the promotion.
+   * <p>A promotion without data loss first writes its own object to the archive, and then reads the
+   * notes. This method uses the opposite order: it writes the notes, and then looks for a
+   * promotion. As a result, either such a promotion finds the note, or this method finds the
+   * promotion.
    */
   static void addErasure(Archive archive) {
     var stops = new ArchivedStops(archive);

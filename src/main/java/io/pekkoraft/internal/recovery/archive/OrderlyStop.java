@@ -406,9 +406,9 @@ public final class OrderlyStop {
         return notHere;
       }
       // Upload only if this node's copy of the placement table lists all current machine groups.
-      // That table records which groups exist and which nodes hold them. The archiver takes
-      // snapshots only of the groups in its own copy, so it would otherwise miss a newly created
-      // group.
+      // That table records which groups exist and which nodes hold them. The archiver looks for
+      // changes only in the groups in its own copy, so it could otherwise miss a newly created
+      // group. If the current table cannot be read, the copy counts as current.
       var machines = placement.machines();
       return machines
           .servingNow()

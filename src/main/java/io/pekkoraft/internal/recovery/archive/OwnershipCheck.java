@@ -29,8 +29,9 @@ import java.util.stream.Stream;
  *       back, or is not mounted.
  *   <li>The last writes in the archive are not part of this cluster's history, or it can no longer
  *       be proved that they are.
- *   <li>Of the responding nodes that have recorded a segment, at least half have changed their node
- *       name or the path of their data directory since then, as clones would.
+ *   <li>The archive is not empty, and at least half of the responding nodes that have recorded a
+ *       segment have changed their node name or the path of their data directory since then, as
+ *       clones would.
  *   <li>Another cluster is writing to the archive at this moment.
  * </ol>
  *
@@ -41,7 +42,7 @@ import java.util.stream.Stream;
  *
  * <p>An operator can override cases 2 to 5 with {@code ctl claim-archive}. The methods whose names
  * start with {@code check} return an objection, which is a message for the operator, or empty if
- * the check passes. This class is called only from the steps of the {@link Archiver}.
+ * the check passes. An instance is called only from the steps of the {@link Archiver}.
  */
 final class OwnershipCheck {
   /**

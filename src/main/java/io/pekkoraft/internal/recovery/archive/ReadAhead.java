@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionException;
  */
 final class ReadAhead {
   /**
-   * The size limit for a segment that is downloaded in advance. Larger segments are read only when
-   * they are needed, which bounds the memory use.
+   * The size limit for a segment that is downloaded in advance. Larger segments are read in full
+   * only when they are needed, which bounds the memory use.
    */
   private static final int MAX_BYTES = 1 << 20;
 

@@ -40,8 +40,8 @@ import java.util.stream.Stream;
  * reads 17 catalogs to find the segment for 14:04:59 (one second earlier, to allow for clock skew).
  * From there, the planner scans the writes for the last write whose timestamp is at most 14:05:00.
  *
- * <p>A planner keeps using the catalog that was the newest when the planner was created. The
- * methods block, and throw a {@link BackupException} on failure.
+ * <p>A planner keeps using the catalog with which it was created. The methods block, and throw a
+ * {@link BackupException} on failure.
  */
 public final class RestorePlanner {
   private final Archive archive;
@@ -226,7 +226,7 @@ public final class RestorePlanner {
     var stored = read(segment);
     var end = stored.catalog().end();
     // Use the time of the last restored write as the time of the restore. If no write of this
-    // segment is restored, use the time at the end of the previous segment.
+    // segment is restored, use the time at the end of the previous segment, if that is readable.
     long millis =
         stored.segment().writeMarkers().stream()
             .filter(write -> write.first() <= offset)
@@ -266,9 +266,9 @@ public final class RestorePlanner {
   /**
    * Returns the position of the last write whose timestamp is at most {@code millis}.
    *
-   * <p>Timestamps come from several nodes, so their order can differ from the order of the offsets
-   * by up to the clock skew. The search therefore starts at {@code millis} minus the skew, and
-   * stops at a write whose timestamp is later than {@code millis} plus the skew.
+   * <p>Timestamps come from several nodes, so their order can differ from the order of the offsets.
+   * To allow for the clock skew, the search starts at {@code millis} minus the skew, and stops at a
+   * write whose timestamp is later than {@code millis} plus the skew.
    */
   private ArchivePosition positionOf(long millis, TrustedTimeRange range, BackupChain chain) {
     var from = Math.max(range.first().segment(), chain.first().segment());
@@ -415,7 +415,7 @@ public final class RestorePlanner {
    *
    * @param generation the archive generation that contains the object. A generation is a folder
    *     with the objects that one node wrote in one period, and expires as a whole
-   * @param lastGood the last segment that can be restored without the object
+   * @param lastGood the segment whose catalog provides the last restorable time before the damage
    */
   private BackupException explained(
       BackupException error, ArchiveDamage damage, ArchiveGeneration generation, long lastGood) {

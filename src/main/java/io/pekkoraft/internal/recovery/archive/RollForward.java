@@ -78,8 +78,8 @@ public final class RollForward {
       throw planner.ofBase(e, baseEntry);
     }
     // If the last segment is missing or its catalog (the archive's table of contents) is corrupt,
-    // estimate the size from the newest catalog instead of failing here. applyNext() reports the
-    // damage later, normally together with the last time that can be restored.
+    // estimate the size from the newest catalog instead of failing here. The damage is reported
+    // when the segment is read, normally together with the last time that can be restored.
     var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
     this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
   }
@@ -127,8 +127,8 @@ public final class RollForward {
 
   /**
    * Returns the archived snapshots from which the machine groups (the Raft groups that {@code
-   * ClusterRaft} runs) are restored. These are the newest snapshots that are not later than the end
-   * of the restore.
+   * ClusterRaft} runs) are restored. These are the newest intact snapshots that are not later than
+   * the end of the restore, or the snapshots in the base backup; see {@link ArchivedMachines#upTo}.
    *
    * <p>Snapshots are uploaded separately from the segments, so the newest snapshots may be later
    * than the archive's last segment. A restore to the very end of the archive uses these snapshots

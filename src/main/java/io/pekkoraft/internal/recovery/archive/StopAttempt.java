@@ -73,8 +73,8 @@ final class StopAttempt implements BackgroundJob {
      */
     SURVEYING,
     /**
-     * The job asks the archiver to upload all data so far, while the cluster still accepts writes.
-     * This shows that the archive works and belongs to this cluster, before any node is closed.
+     * The job asks the archiver to upload all data so far. This shows that the archive works and
+     * belongs to this cluster, before the job closes any node.
      */
     CATCHING_UP,
     CLOSING,

@@ -43,8 +43,7 @@ import java.util.Optional;
  *
  * @param ranges the ranges in the order in which they were recorded, at most {@link #MAX_RANGES}.
  *     Their times may overlap or descend, so restores use {@link #trusted} instead
- * @param isOpen whether the last reading belongs to the last range, so that the next reading may
- *     extend that range
+ * @param isOpen whether the next reading may extend the last range
  * @param revoked the latest period that the clock first trusted and later found to be wrong, and
  *     whose ranges have been removed. The period is remembered so that its ranges are removed only
  *     once, because the same times may occur again on a correct clock
@@ -85,9 +84,9 @@ record TrustedTimes(
    * The readings of the archiver's own clock during the upload round that built a segment.
    *
    * @param began the reading from before the archiver asked the Raft groups of the event store for
-   *     their new writes. With this segment, the archive contains all writes that were acknowledged
-   *     by then. Empty if the segment is partial, which means that it leaves some of those writes
-   *     to the next segment
+   *     their new writes. All writes that were acknowledged by then are at or before the end of the
+   *     segment. Empty if the segment is partial, which means that it may leave some of those
+   *     writes to the next segment
    * @param endedMillis the time after the archiver fetched the writes. It is a {@linkplain
    *     ClusterClock#baselineMicros baseline time}, which advances with the monotonic clock and
    *     normally ignores a jump of the wall clocks for 15 minutes. A write's timestamp is regarded
@@ -301,8 +300,8 @@ record TrustedTimes(
     ranges.forEach(it -> resolveStepBack(it, accepted));
     var trusted = new ArrayList<TrustedTimeRange>();
     for (var range : accepted) {
-      // Cut off the times after the end of the newest range, because they came from a clock that
-      // was ahead.
+      // Cut off the times that are more than the clock skew after the end of the last accepted
+      // range, because they came from a clock that was ahead.
       var now = accepted.getLast().last().millis() + SKEW_MILLIS;
       var parts = range.between(Long.MIN_VALUE, now).stream();
       for (var other : accepted) {

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * full backup). There are three cases:
  *
  * <ol>
- *   <li>The event groups have committed new batches of writes. The segment contains these batches.
+ *   <li>The event groups have committed new batches of writes. The segment contains these batches,
+ *       up to a size limit.
  *   <li>The groups are idle. The segment is empty, and only extends the range of restorable times
  *       to the present. The groups do not have to write anything for such a segment.
  *   <li>The archive is new or cannot be continued, for example because no responding node still has
@@ -78,9 +79,8 @@ final class UploadPlanner {
    * The writes that were fetched for the next segment.
    *
    * @param before the catalog from which the segment continues
-   * @param completeAt a time such that, with this segment, the archive contains all writes that
-   *     were acknowledged before that time. Empty if some acknowledged writes may be left for the
-   *     next segment
+   * @param completeAt a time such that all writes that were acknowledged before it are at or before
+   *     the end of the segment. Empty if some acknowledged writes may be left for the next segment
    */
   record Content(
       ArchiveCatalog before, ArchiveSegment segment, Optional<ClockReading> completeAt) {}
@@ -103,7 +103,7 @@ final class UploadPlanner {
   }
 
   /**
-   * Fetches the writes that follow the catalog {@code before}. The result fails with:
+   * Fetches the writes that follow the catalog {@code before}. The possible failures include:
    *
    * <ul>
    *   <li>{@link SegmentBuilder.MissingBatch}, which the caller passes to {@link #skipOrThrow};

@@ -7,8 +7,8 @@
  *
  * <p>The event store consists of one or more Raft groups, called <em>event groups</em>. Each group
  * commits its writes in numbered <em>batches</em>, and each write has an <em>offset</em>, which is
- * its position in a single order across all groups. A node keeps committed batches in its
- * <em>backlog</em> until they have been archived.
+ * its position in a single order across all groups. A node keeps the committed batches that have
+ * not been archived yet in its <em>backlog</em>, which has a size limit.
  *
  * <p>Read the classes in this order:
  *

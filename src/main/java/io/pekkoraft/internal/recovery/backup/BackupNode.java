@@ -136,9 +136,9 @@ public final class BackupNode implements Extension {
   }
 
   /**
-   * Reports a completed backup to this node and to the other nodes that respond, so that they can
-   * record it as the last backup. The result does not fail if a node is unreachable or cannot write
-   * the record.
+   * Reports a completed backup to this node and to the other nodes that are known to run a Raft
+   * peer, so that they can record it as the last backup. The result does not fail if a node is
+   * unreachable or cannot write the record.
    */
   public CompletionStage<Void> announce(BackupInfo backup) {
     return offer(new Known(Optional.of(backup))).thenCompose(done -> exchange());

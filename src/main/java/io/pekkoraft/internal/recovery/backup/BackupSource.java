@@ -44,8 +44,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *       store's entities.
  * </ul>
  *
- * The files stay readable until {@link #close} is called, while the cluster continues to accept
- * writes. An instance supports a single reader.
+ * The cluster continues to accept writes while the files are read. {@link #close} releases the
+ * files. An instance supports a single reader.
  */
 public final class BackupSource implements BackupContent {
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * that {@link BackupDirectory} reads. {@link #finish} writes the file {@code checksums} last, so
  * the presence of that file marks the backup as complete.
  *
- * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException} on failure.
- * This class is not thread-safe.
+ * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException} if the store
+ * fails. This class is not thread-safe.
  */
 public final class BackupUpload implements AutoCloseable {
 

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * ConsistentCut}, an instant that is common to all groups.
  *
  * <p>Finding a consistent cut briefly pauses the writes of all groups. Taking a checkpoint is too
- * slow to do during that pause, because it flushes the replica's database and hard-links all its
+ * slow to do during that pause, because it flushes the replica's database and hard-links its table
  * files. The checkpoints are therefore taken first, say at batches 890 and 447 of two groups, and
  * the consistent cut then finds batches 900 and 450. A replica retains the batches that follow a
  * checkpoint, so the backup adds those 10 and 3 batches, and a restore applies them.

@@ -45,7 +45,7 @@ final class LastBackup {
 
   /**
    * Returns false if the time of the backup is further in the future than clock skew can explain.
-   * Such a backup must be ignored, because it would appear newer than all later backups and would
+   * Such a backup must be ignored, because it would appear newer than later backups and would
    * suppress the alert about the age of the last backup.
    */
   private boolean isPossible(BackupInfo backup) {

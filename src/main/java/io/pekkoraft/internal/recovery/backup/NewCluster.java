@@ -150,8 +150,8 @@ public record NewCluster(
   }
 
   /**
-   * Assigns the groups to data directories, and generates new random ids for the cluster, its
-   * groups and their peers.
+   * Assigns the groups to data directories, and generates new random ids for the cluster and its
+   * groups.
    *
    * @param all the directories over which the restore or standby has spread the data of the event
    *     groups

@@ -62,8 +62,8 @@ public final class SavedMachines {
 
   /**
    * Works like {@link #offerIfIntact}, but does not verify the snapshot files. Use this method for
-   * the full backup from which the restore starts, because corruption in that backup fails the
-   * restore anyway.
+   * the full backup from which the restore starts. If a snapshot that is chosen from that backup is
+   * corrupt, the restore fails when it reads the file.
    */
   public boolean offerUnchecked(BackupDirectory backup) {
     return offer(backup, (holder, group) -> true);

@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * and finish their directories as they do on separate machines. A directory is <em>prepared</em>
  * when only renames remain to be done, and <em>published</em> when its files have been moved into
  * place, so that a node can start on it. This class adds only the rules that concern all
- * directories: it checks all directories before it changes any, and publishes no directory until
- * all are prepared.
+ * directories: it checks all directories before it starts to restore any, and publishes no
+ * directory until all are prepared.
  *
  * <p>The standbys perform their steps concurrently, in rounds. They wait only for each other, so no
  * pause is needed between rounds.
@@ -117,7 +117,7 @@ public final class LocalRestore implements BackgroundJob {
   /**
    * Checks the source and all target directories, without starting the restore.
    *
-   * @param sources creates a separate reader of the same source for each standby
+   * @param sources supplies each standby with a reader of the same source
    * @param environment the environment of the standbys. Its executor also runs their steps, so the
    *     executor needs one thread for each directory
    * @throws BackupException if the source cannot restore the requested point, if a directory
@@ -326,8 +326,8 @@ public final class LocalRestore implements BackgroundJob {
   private void begin() {
     hasBegun = true;
     if (standbys.stream().allMatch(Standby::isPrepared)) {
-      // Continue with publishing, and do not store the plan again. An earlier attempt may already
-      // have moved files into place and deleted the coordination objects.
+      // Continue with publishing, and do not store the plan again. Files may already have been
+      // moved into place, and the coordination objects may have been deleted.
       isPublishing = true;
       return;
     }

@@ -39,7 +39,7 @@ import java.util.stream.IntStream;
  * continues to acknowledge writes. For a planned failover, an operator therefore first
  * <em>closes</em> the former cluster with {@code ctl close}. The cluster then stops accepting
  * writes and declares a {@link FinalSegment}, which proves that the archive contains all
- * acknowledged writes. A promotion without this proof requires {@code --force}.
+ * acknowledged writes to the event store. A promotion without this proof requires {@code --force}.
  *
  * <p>The cut is normally the end of the archive, to which each node advances on its own once it has
  * read the decision. If the archive is lost, the nodes cannot advance, and may have stopped at
@@ -129,10 +129,7 @@ public final class Promotion {
    */
   private StandbyCoordination.Decision decision;
 
-  /**
-   * The states of the command. The comment on each state describes what the state does, and which
-   * effects remain if the command stops after that state.
-   */
+  /** The states of the command. */
   private enum State {
     /** Looks for the decision of an earlier command. */
     STARTING,
@@ -175,7 +172,7 @@ public final class Promotion {
    *
    * @param state the state of the data, or empty if the archive cannot be read
    * @param stop the final segment of the closed former cluster. It is present only if {@code state}
-   *     contains all writes that the cluster has acknowledged
+   *     contains all event store writes that the cluster acknowledged before it was closed
    * @param losses sentences that explain why {@code state} may be missing acknowledged writes
    */
   private record Offer(
@@ -331,8 +328,8 @@ public final class Promotion {
     try {
       write.run();
     } catch (BackupException e) {
-      // Ignore the failure, because the write may have succeeded nevertheless. If it has not, the
-      // decision contains a warning.
+      // Ignore the failure, because the write may have succeeded nevertheless. If no fencing object
+      // is found below, the decision contains a warning.
     }
     claim = ifReadable(() -> stops.claimOf(plan.id())).flatMap(it -> it);
   }

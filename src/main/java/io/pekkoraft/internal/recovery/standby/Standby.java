@@ -258,7 +258,8 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Creates a node that restores from an archive, and locks the node's directory.
+   * Creates a node that restores from an archive, and locks the node's directory unless it is
+   * already finished.
    *
    * @throws BackupException if the directory contains other data or is in use
    */
@@ -269,8 +270,8 @@ public final class Standby implements BackgroundJob {
 
   /**
    * Creates a node that restores from an archive or from a single backup, and locks the node's
-   * directory. Only an archive can be followed, so for a single backup the options must specify an
-   * end.
+   * directory unless it is already finished. Only an archive can be followed, so for a single
+   * backup the options must specify an end.
    */
   public Standby(
       RestoreSource source,
@@ -846,8 +847,7 @@ public final class Standby implements BackgroundJob {
   /**
    * Verifies the checksums of a standby's database files one last time before the directory is
    * finished, as far as the time limit of {@link StandbyScrub#runLastPass} allows. An ordinary
-   * restore skips this check, because it has only just written its files from data whose checksums
-   * it verified.
+   * restore skips this check, and relies on the checksums that it verified while loading the data.
    */
   private void verifyTables() {
     var unverified = plan.end().isEmpty() ? scrub.runLastPass(replay.stores()) : 0;

@@ -49,9 +49,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node must not start on a partially restored directory. Until the directory is finished, the
  * restored data is therefore kept in the subdirectory {@code unfinished-restore}, whose existence
- * prevents a node from starting. Finishing has two stages. {@link #prepare} writes the content of
- * the future data directory into {@code result}, after which only renames remain. {@link #publish}
- * then moves that content into place and deletes the subdirectory.
+ * prevents a node from starting. Finishing has two stages. {@link #prepare} and {@link #adopt}
+ * assemble the content of the future data directory in {@code result}. {@link #publish} then moves
+ * that content into place and deletes the subdirectory.
  *
  * <pre>
  *   unfinished-restore/standby        the note, which records the state of this class
@@ -67,9 +67,9 @@ import org.jspecify.annotations.Nullable;
  *   restored-from                     the archive, or the id of a local restore; written last
  * </pre>
  *
- * <p>Each method can be repeated after a crash. The methods block, and throw an {@link
- * UncheckedIOException} or a {@link BackupException} if the disk fails. This class is not
- * thread-safe.
+ * <p>Each method can be repeated after a crash. The methods block, and report disk failures with
+ * unchecked exceptions, such as {@link UncheckedIOException} or {@link BackupException}. This class
+ * is not thread-safe.
  */
 final class StandbyDirectory implements AutoCloseable {
   private static final String NOTE = "standby";
@@ -116,7 +116,7 @@ final class StandbyDirectory implements AutoCloseable {
    *     same id but generates a different token. Only the directory that first presents its token
    *     to {@link StandbyCoordination#mayFound} may create its Raft peers, so that no peer exists
    *     twice
-   * @param isPrepared true if only renames remain to finish the directory
+   * @param isPrepared true if {@link #prepare} or {@link #prepareWithoutData} has completed
    * @param run the id of the {@link LocalRestore} to which the directory belongs, if any; see
    *     {@link Standby.Options#run}
    * @param cluster the id of the cluster for which the subdirectory {@code result} has been

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * standby could keep personal data long after the cluster has erased it.
  *
  * <p>Each database has an <em>erasure mark</em>, which is the time of its oldest deletion whose
- * data may still be in the files. A database is rewritten when the age of that mark reaches half of
- * the deadline, or as soon as possible after a {@link #request}. A rewrite takes a long time, so it
- * runs in the background while the standby continues to restore. Only one database is rewritten at
- * a time.
+ * data may still be in the files. A database is rewritten when the age of that mark reaches about
+ * half of the deadline (see {@link #isDue}), or as soon as possible after a {@link #request}. A
+ * rewrite takes a long time, so it runs in the background while the standby continues to restore.
+ * Only one database is rewritten at a time.
  *
  * <p>This class is not thread-safe.
  */

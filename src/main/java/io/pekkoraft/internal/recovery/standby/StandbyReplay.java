@@ -240,8 +240,8 @@ final class StandbyReplay implements AutoCloseable {
 
   /**
    * Removes deleted records from this node's database files when the deadline for that removal
-   * approaches; see {@link StandbyErasure}. This method opens all databases, but does not access
-   * the archive.
+   * approaches; see {@link StandbyErasure}. This method opens the databases (see {@link #stores}),
+   * but does not access the archive.
    */
   void eraseIfDue() {
     if (next.isPresent()) {
@@ -310,9 +310,9 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Returns true if the archive can restore the state at its end, and that state is at least as new
-   * as the current data. The method considers the archive as of the last call of {@link
-   * RestoreSource#refresh}.
+   * Returns true if the archive lists a base backup that leads to its end, and the state at that
+   * end is at least as new as the current data. The method considers the archive as of the last
+   * call of {@link RestoreSource#refresh}.
    */
   boolean canLoadAgain() {
     var end = tail.end();

@@ -20,9 +20,9 @@ import java.util.Optional;
  * @param abandonment present if the archive shows that the former cluster was reopened for writes
  *     after the promotion. This standby then cannot be promoted again, and the text tells the
  *     operator what to do
- * @param isFrozen true if a promotion has started and has not been canceled. The nodes then do not
- *     advance to newer segments (uploads of writes) of the archive until the promotion has chosen
- *     the new cluster's data
+ * @param isFrozen true if the nodes have been told not to advance to newer segments (uploads of
+ *     writes) of the archive until a promotion has chosen the new cluster's data. The value stays
+ *     true after that choice
  * @param nodes the nodes that have reported, sorted by name
  */
 public record StandbyStatus(

@@ -26,8 +26,8 @@ final class CallQueue {
   static final int MAX_LIST_BYTES = 128 << 10;
 
   /**
-   * The maximum time by which a request may exceed its deadline. A list times out at the latest
-   * deadline of its requests, so only requests with similar deadlines share a list.
+   * The maximum difference between the deadlines of requests that share a list. A list times out at
+   * the latest deadline of its requests, so sharing a list can delay a timeout by this much.
    */
   static final Duration TOLERANCE = Duration.ofMillis(100);
 

@@ -37,8 +37,8 @@ final class LocalReplicaReads {
   private final Optional<NodeStore> store;
 
   /**
-   * The number of reads that have timed out and are still running. While this number is positive,
-   * no further read is started, because a new read would wait just as long and would stay in the
+   * The number of reads that have timed out and are still queued or running. While this number is
+   * positive, no further read is started, because new reads could stall as well and pile up in the
    * queue of the reader threads.
    */
   private final AtomicInteger stalledReads = new AtomicInteger();

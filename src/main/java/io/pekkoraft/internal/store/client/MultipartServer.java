@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Answers the {@link MultipartCall}s of other nodes. A request or reply is <em>large</em> if it
  * exceeds {@link MultipartCall#PART_BYTES}. It then travels in <em>parts</em> of at most that size,
  * which together form a <em>transfer</em>. This class assembles large requests from their parts,
- * hands out large replies in parts, and limits the memory that these requests and replies use.
+ * hands out large replies in parts, and limits the memory that these requests and replies use. A
+ * reply counts toward the limit only with the memory that the {@link Handler} has reserved for it.
  *
  * <p>A large call is admitted as long as any of that memory is free, even if the call needs more
  * than is left, so that smaller calls cannot starve a larger call. The memory in use can therefore
@@ -107,8 +108,8 @@ final class MultipartServer {
 
   /**
    * Returns the error for a transfer that has been dropped. {@code Overloaded} promises that the
-   * request had no effect. This holds because an incomplete request has not been executed, and only
-   * reads have large replies.
+   * request had no effect. This holds for an incomplete request, which has not been executed, and
+   * for a read. The server assumes that only reads have large replies.
    */
   private static Overloaded expired() {
     return new Overloaded("The transfer of a large value has stalled. Send the request again.");

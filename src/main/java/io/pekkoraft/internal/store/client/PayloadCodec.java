@@ -141,8 +141,7 @@ public final class PayloadCodec {
 
   /**
    * Converts a Scala future to a Java stage, whose dependent stages normally run on the thread that
-   * completes the future. Scala's own conversion would run all dependent stages in the common
-   * {@code ForkJoinPool}.
+   * completes the future. Scala's own conversion would run them in the common {@code ForkJoinPool}.
    */
   public static <R> CompletionStage<R> toJava(scala.concurrent.Future<R> future) {
     var result = new CompletableFuture<R>();

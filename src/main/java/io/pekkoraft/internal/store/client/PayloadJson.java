@@ -48,9 +48,9 @@ public final class PayloadJson {
   }
 
   /**
-   * Parses a payload into a tree that can be written back without changing any types. For CBOR, the
-   * tree therefore distinguishes binary floating-point numbers from decimals. Returns a missing
-   * node if the payload is malformed or too large.
+   * Parses a payload into a tree that is meant to be written back. For CBOR, the tree therefore
+   * distinguishes binary floating-point numbers from decimals. Returns a missing node if the
+   * payload is malformed or too large.
    */
   static JsonNode readExactly(ObjectMapper mapper, Payload payload) {
     try {

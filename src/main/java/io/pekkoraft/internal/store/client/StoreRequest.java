@@ -134,8 +134,7 @@ public final class StoreRequest<R> implements WriterClient.Message {
             + group
             + " of the event store has not served a request within "
             + SettingsReader.text(timeout)
-            // Omit the advice about the quorum after Overloaded. A writer that rejects a request is
-            // running, and its error names the actual cause.
+            // Omit the advice about the quorum after Overloaded, which names its own cause.
             + (lastFailure instanceof Overloaded
                 ? "."
                 : ". Check that a quorum of its replicas is running.")

@@ -70,8 +70,8 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
      */
     FLUSH,
     /**
-     * The timer message that triggers retries and checks for timeouts. It is scheduled only while
-     * requests are waiting, so an idle client has no timer.
+     * The timer message that triggers retries and checks for timeouts. It is scheduled on demand,
+     * so it does not keep firing in an idle client.
      */
     TICK
   }

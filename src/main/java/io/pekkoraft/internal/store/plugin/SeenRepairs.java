@@ -6,10 +6,10 @@ import java.util.WeakHashMap;
 import org.apache.pekko.actor.ActorRef;
 
 /**
- * Remembers, for each persistent actor that uses this library's snapshot store, which repair of its
- * entity was the latest when the actor recovered. A repair is an administrative change of the
- * entity's history, such as replacing an event. It is identified by its offset, which is its
- * position in the order of all writes to the event store.
+ * Remembers, for each persistent actor that has asked this library's snapshot store for a snapshot,
+ * which repair of its entity was the latest when the actor recovered. A repair is an administrative
+ * change of the entity's history, such as replacing an event. It is identified by its offset, which
+ * is its position in the order of all writes to the event store.
  *
  * <p>The plugins add this offset to the actor's {@link Fenced} requests, such as saving a snapshot
  * or deleting events. The store normally rejects these requests if the entity has been repaired

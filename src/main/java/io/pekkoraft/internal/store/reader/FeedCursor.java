@@ -98,7 +98,7 @@ final class FeedCursor {
   /**
    * True if the node's {@link ReadBudget} (its memory limit for all buffers) made the cursor drop
    * its buffer, and no fetch has been queued since. The cursor then does not read ahead, because
-   * another reader would have to drop its buffers to make room.
+   * another reader might have to drop its buffers to make room.
    */
   private boolean wasDropped;
 
@@ -366,9 +366,10 @@ final class FeedCursor {
    * of the reply to the watch.
    *
    * <p>The requested page starts at {@code after} and not at {@link #readTo}, because the cursor's
-   * own fetch of the earlier entries may still be in flight. The group sends no page if it has lost
-   * the write at {@code after}, for example in a restore from a backup. If the group still has that
-   * write, it also has all earlier writes, so the request need not include {@link #lastDelivered}.
+   * own fetch of the earlier entries may still be in flight. The group sends no page if it detects
+   * that it has lost the write at {@code after}, for example in a restore from a backup. If the
+   * group still has that write, it also has all earlier writes, so the request need not include
+   * {@link #lastDelivered}.
    */
   FeedSubscription subscriptionAfter(long after) {
     // Request only half of maxPageBytes, so that the whole reply normally stays at about
@@ -395,7 +396,8 @@ final class FeedCursor {
 
   /**
    * Returns true if the cursor is likely to use a page that arrives with the reply to a watch. A
-   * cursor that is still catching up, or whose consumer has stalled, would discard the page.
+   * cursor that is still catching up would discard the page, and a page for a stalled consumer
+   * would only occupy memory.
    */
   private boolean isLikelyToUsePage() {
     return hasReceivedPage
@@ -405,9 +407,9 @@ final class FeedCursor {
   }
 
   /**
-   * Adds a page from the reply to a watch to the buffer, if the cursor's next fetch would return
-   * the same entries. Otherwise the page is ignored, and the cursor fetches the entries itself.
-   * Call {@link #changedUpTo} before this method.
+   * Adds a page from the reply to a watch to the buffer, if the page can replace the cursor's next
+   * fetch. Otherwise the page is ignored, and the cursor fetches the entries itself. Call {@link
+   * #changedUpTo} before this method.
    *
    * @param after the offset after which the page starts
    * @return true if the page was added to the buffer. The caller must then advance the reader

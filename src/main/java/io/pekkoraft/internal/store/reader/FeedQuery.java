@@ -29,8 +29,8 @@ import java.util.List;
 public record FeedQuery(
     List<Feed> feeds, SequenceRange numbers, long after, long seen, boolean isLive) {
   /**
-   * The maximum number of feeds in one query. The number is limited because each feed needs a
-   * cursor in each event group (a Raft group that stores a share of the entities), and because a
+   * The maximum number of feeds in one query. The number is limited because each feed can need a
+   * cursor in every event group (a Raft group that stores a share of the entities), and because a
    * projection that runs the query records each feed.
    */
   public static final int MAX_FEEDS = 64;

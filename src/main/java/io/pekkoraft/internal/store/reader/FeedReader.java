@@ -195,8 +195,8 @@ public final class FeedReader {
   }
 
   /**
-   * Returns how far the consumer is behind: the age of the entries that it is processing or waiting
-   * for. The result is zero if the consumer has caught up.
+   * Returns how far the consumer is behind: the approximate age of the entries that it is
+   * processing or waiting for. The result is zero if the consumer has caught up.
    */
   public Duration lag() {
     return Duration.ofMillis(Math.max(0, readers.host.currentTimeMillis() - behindSinceMillis));
@@ -315,11 +315,11 @@ public final class FeedReader {
   }
 
   /**
-   * Notifies this reader that a group has reported new writes or a new watermark. Every write
-   * causes such a notification for all readers of the affected feeds, so this method avoids
-   * needless work. It does nothing if the consumer is not waiting for entries. It also does nothing
-   * if the {@link #awaited} cursor is empty and its fetch is still queued behind other fetches,
-   * because the reply to that fetch will advance the reader anyway.
+   * Notifies this reader that a group has reported new writes or a new watermark. Every write can
+   * cause such a notification for all readers of the affected feeds, so this method avoids needless
+   * work. It does nothing if the consumer is not waiting for entries. It also does nothing if the
+   * {@link #awaited} cursor is empty and its fetch is still queued behind other fetches, because
+   * the reply to that fetch will advance the reader anyway.
    */
   void wake() {
     if (demand != null && (awaited == null || !awaited.awaitsTurn())) {

@@ -118,8 +118,8 @@ public final class NodeReaders {
    * Opens a reader that, unlike an ordinary reader, also delivers deleted events that the store has
    * retained because a projection has not processed them yet.
    *
-   * <p>A <em>gap</em> means that deleted events that the reader needs were physically removed from
-   * the store before the reader read them.
+   * <p>A <em>gap</em> means that deleted events that the reader needs may have been physically
+   * removed from the store before the reader read them.
    *
    * @param removedTo maps each feed (such as one tag) to the offset that is described at {@link
    *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}. The offset is 0 for a feed that

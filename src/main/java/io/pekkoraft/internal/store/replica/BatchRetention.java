@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * batches that were written after the checkpoint.
  *
  * <p>If a reader falls so far behind that its batches could fill the disk, the replica stops
- * retaining them. That reader must then start again from a new checkpoint. This class is not
+ * retaining them. That reader may then have to start again from a new checkpoint. This class is not
  * thread-safe.
  */
 final class BatchRetention {

@@ -17,7 +17,7 @@ import java.util.Optional;
  *
  * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. First, a
  * file's name does not identify its content: two checkpoints can have different files with the same
- * name. Second, RocksDB opens a table file without noticing a flipped bit.
+ * name. Second, RocksDB can open a table file without noticing a flipped bit.
  *
  * @param group the name of the Raft group to which the replica belongs
  * @param peer the peer whose replica holds the checkpoint
@@ -91,7 +91,7 @@ public record Checkpoint(
   /**
    * Durably deletes the directory of a checkpoint, or of an {@link UnfinishedCopy} that receives a
    * checkpoint from another node. The manifest is deleted first, so that a crash cannot leave a
-   * valid manifest whose files are missing.
+   * valid manifest in a partly deleted directory.
    */
   static void deleteDirectory(StoreFiles disk, Path directory) {
     if (!disk.list(directory).isEmpty()) {

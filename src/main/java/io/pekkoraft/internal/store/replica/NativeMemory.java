@@ -15,7 +15,7 @@ import java.util.Optional;
  * takes 75% of a 2 GiB container, only 512 MiB remain, and the JVM itself needs most of that.
  *
  * @param limit the memory limit of the container, or the memory of the machine if there is no such
- *     limit, in bytes
+ *     limit, in bytes. An explicit {@code -XX:MaxRAM} option takes precedence if it is lower
  * @param heap the maximum heap size, in bytes
  */
 record NativeMemory(long limit, long heap) {

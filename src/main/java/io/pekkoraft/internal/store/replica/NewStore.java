@@ -22,8 +22,8 @@ import java.util.function.Function;
  * Until then, the database can be in any directory on the node's disk, and does not have its final
  * group id and peer id.
  *
- * <p>This class is thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the
- * disk fails.
+ * <p>This class is thread-safe. The methods block. Unless stated otherwise, they throw a {@link
+ * StorageEngine.Failure} if the disk fails.
  */
 public final class NewStore implements AutoCloseable {
   private static final long POLL_NANOS = Duration.ofMillis(10).toNanos();

@@ -337,7 +337,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   /**
    * Returns the free disk space in bytes, minus the reserve ({@code min-free-space}). The result is
    * negative if the disk is nearly full, and then stays negative until the free space exceeds the
-   * reserve by a small margin.
+   * reserve by a small margin. Returns {@code Long.MAX_VALUE} if the free space is not measured, as
+   * in a temporary store.
    */
   public long spareBytes() {
     return shared.environment().spareBytes().getAsLong();

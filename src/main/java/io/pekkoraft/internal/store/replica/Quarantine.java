@@ -18,11 +18,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When a replica finds that its database is damaged, it normally renames the database's
  * directory and continues with an empty database. The replica's peer (its member of the Raft group)
- * keeps its Raft log and its votes. The peer detects that the empty database lacks the writes that
- * its Raft snapshot covers, and copies the data from another node. The damaged files are not
- * deleted at that point, because the other replicas may be damaged too. A background job normally
- * deletes them once the group has a quorum of healthy replicas and the local replica has been
- * copied again. If disk space is short, the job does not wait for the copy.
+ * keeps its Raft log and its votes. If the empty database lacks writes that the peer's Raft
+ * snapshot covers, the peer copies the data from another node. The damaged files are not deleted at
+ * that point, because the other replicas may be damaged too. A background job normally deletes them
+ * once the group has a quorum of healthy replicas and the local replica has been copied again. If
+ * disk space is short, the job does not wait for the copy.
  *
  * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
  * that its data differs from the majority of the replicas. Such a database has valid checksums and

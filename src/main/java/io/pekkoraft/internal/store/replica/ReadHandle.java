@@ -56,8 +56,9 @@ public interface ReadHandle {
   }
 
   /**
-   * Scans like {@link #scan}, but may abort after passing {@code maxSkipped} consecutive deleted
-   * keys that have not been compacted yet. Returns false if the scan was aborted for this reason.
+   * Scans like {@link #scan}, but may abort after passing {@code maxSkipped} consecutive deleted or
+   * overwritten entries that have not been compacted yet. Returns false if the scan was aborted for
+   * this reason.
    */
   default boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {

@@ -50,7 +50,8 @@ import java.util.function.Supplier;
  * not affected.
  *
  * <p><b>Locking.</b> The lock is held during I/O, so the peer's actor never acquires it. Reads,
- * flushes, compactions and the file operations for checkpoints run without the lock.
+ * flushes and compactions of the current database run without the lock, and so does the creation of
+ * a checkpoint's files.
  *
  * <p>This class is thread-safe. Unless stated otherwise, the methods block, and throw a {@link
  * StoreException} if the disk fails.
@@ -237,7 +238,7 @@ public final class Replica implements ReplicaStore {
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }
-      // Delete all checkpoints, because they share the damaged files through hard links.
+      // Delete all checkpoints, because they may share the damaged files through hard links.
       checkpoints.ids().forEach(checkpoints::end);
       checkpoints.deleteEnded();
       node.quarantine().add(directory, number.get(), damage);
@@ -266,7 +267,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Stores the queued batches and returns the current database, which then contains all batches
-   * that the peer has applied. Returns empty if the replica has no database.
+   * that the peer has applied, unless the peer has failed. Returns empty if the replica has no
+   * database.
    */
   private Optional<LiveDatabase> upToDate() {
     storeQueued();
@@ -323,8 +325,8 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Returns the {@link BatchPosition} of the last batch that the peer has applied, or empty unless
-   * the peer is running on this node as a member of a group.
+   * Stores the queued batches and returns the {@link BatchPosition} of the last stored batch.
+   * Returns empty unless the peer is running on this node as a member of a group.
    */
   public Optional<BatchPosition> position() {
     return binding.flatMap(ReplicaBinding::position);
@@ -494,7 +496,8 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Opens a long-lived read handle that includes all batches that the peer has applied. The peer
-   * must be running on this node, and the caller must close the handle.
+   * must have been started on this node and must not have failed, and the caller must close the
+   * handle.
    */
   public PinnedHandle pin() {
     var source = binding();
@@ -695,8 +698,7 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Durably replaces the replica's database with the copy, all of whose files must have been
-   * received. After a crash, the replica has either the old database or the copy, and never fewer
-   * batches than before.
+   * received. After a crash, the replica has either the old database or the copy.
    *
    * @return true if the database was replaced, or false if the database is already at least as
    *     recent as the copy. In that case the database is kept, because a replica must not go back
@@ -867,8 +869,8 @@ public final class Replica implements ReplicaStore {
   /**
    * Returns a summary of the deleted data that may still be in the files of the current database,
    * or empty if the data of all deletions that the peer has applied has been erased. If the
-   * database has failed, the result is based on the last known {@link ErasureMark}, so that the
-   * node still notices a missed erasure deadline.
+   * database cannot be opened or written, the result is based on the last known {@link
+   * ErasureMark}, if any, so that the node still notices a missed erasure deadline.
    */
   public Optional<PendingErasure> pendingErasure() {
     synchronized (lock) {

@@ -27,7 +27,7 @@ public interface ReplicaCopier {
 
   /**
    * Requests that data be copied until the replica has at least the given batch. The replica's peer
-   * repeats this request for as long as it waits for the data.
+   * repeats this request each time it postpones a leader's snapshot because the data is behind.
    *
    * @param leader the peer to copy from, unless the copy already has a working source
    */

@@ -137,8 +137,8 @@ final class ReplicaDatabase implements AutoCloseable {
   /**
    * Records that an erasure (a rewrite of the files without the deleted data) has completed, and
    * stores the new {@link ErasureMark}. The mark is the time of the oldest deletion whose data may
-   * still be in the files. It now becomes the time of the oldest deletion since {@link
-   * #beginErasure}, or empty if there has been no such deletion.
+   * still be in the files. The new mark covers only the deletions since {@link #beginErasure}, and
+   * is empty if there has been no such deletion.
    */
   void endErasure() {
     erasureMark.endErasure();

@@ -49,9 +49,9 @@ public interface ReplicaStore {
   Optional<String> writeRefusal();
 
   /**
-   * Permanently marks the replica's database as damaged, and stops the peer. The replica is then
-   * copied again from another node or, if no other node has a replica, fails to open. This method
-   * does not block, and does nothing if the database is not open or has already failed.
+   * Permanently marks the replica's database as damaged, and stops the peer. The replica's next use
+   * moves the database to the {@link Quarantine}, or fails if the quarantine is not enabled. This
+   * method does not block, and does nothing if the database is not open or has already failed.
    *
    * @param problem a description that completes a sentence whose subject is the data of this
    *     replica, such as "ends at batch 7, but the log of its group at batch 5"

@@ -39,9 +39,9 @@ public final class StoreRuntime {
 
   /**
    * How long the batches of puts and deletes that a peer has applied accumulate in memory before
-   * they are written to the database together. The response to a write does not wait for this
-   * delay, because the Raft log has already made the batch durable. A read that needs the batches
-   * does not wait either, because it writes them to the database itself.
+   * they are written to the database together. Unless the queue of batches is full, the response to
+   * a write does not wait for this delay, because the Raft log has already made the batch durable.
+   * A read that needs the batches does not wait, because it writes them to the database itself.
    */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 

@@ -68,8 +68,8 @@ public record StoredReplica(
 
   /**
    * Verifies the replicas of a stopped node, without modifying any file. A replica's directory may
-   * contain several databases. This method checks all files of the live database, which is the one
-   * that the replica uses.
+   * contain several databases. This method checks only the live database, which is the one that the
+   * replica uses.
    *
    * @param store the {@code state} directory, which holds the directories of the node's replicas
    * @return the records of the replicas that have stored at least one batch, keyed by {@code

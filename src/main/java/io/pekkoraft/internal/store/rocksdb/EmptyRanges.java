@@ -16,13 +16,14 @@ import org.jspecify.annotations.Nullable;
  * has to step over each tombstone. For example, consider an index on a "last seen" field whose
  * 2,000 rows have been updated a million times. Its live entries come after hundreds of thousands
  * of tombstones, so each read of its first page takes up to 100 ms. With this class, one scan steps
- * over these tombstones, and later scans step over only the new ones.
+ * over these tombstones, and later scans can jump over them.
  *
  * <p>A range that was wrongly recorded as empty would hide keys, so a range goes through two
- * stages. First it is <em>watched</em>: from then on, a put into the range shrinks the range before
- * the new key becomes readable. Then it is <em>proven</em> by a scan that finds no key in it,
- * provided that the scan's snapshot includes all writes that started before the range was watched.
- * A scan skips a proven range only if its snapshot is at least as new as the snapshot of the proof.
+ * stages. First it is <em>watched</em>: a write that starts afterwards and puts a key into the
+ * range shrinks the range before the new key becomes readable. Then it is <em>proven</em> by a scan
+ * that finds no key in it, provided that the scan's snapshot includes all writes that started
+ * before the range was watched. A scan skips a proven range only if its snapshot is at least as new
+ * as the snapshot of the proof.
  *
  * <p>Writes are numbered in the order in which they start. This class is thread-safe.
  */
@@ -190,9 +191,9 @@ final class EmptyRanges {
 
   /**
    * Reports that a scan has found no key in the span {@code empty}, which starts within a watched
-   * range. The range shrinks to its intersection with that span, and becomes proven if the scan's
-   * snapshot includes all writes that started before the range was watched. Does nothing if the
-   * range has been removed or is already proven.
+   * range. The range shrinks to its intersection with that span, and is removed if that is empty.
+   * Otherwise it becomes proven if the scan's snapshot is known to include all writes that started
+   * before the range was watched. Does nothing if the range has been removed or is already proven.
    */
   synchronized void passed(Range range, Span empty, Age snapshot) {
     if (ranges.get(range.span.from) != range || range.provenAt != UNPROVEN) {

@@ -23,8 +23,8 @@ import java.util.OptionalLong;
  * databases with RocksDB. All databases that one instance opens share one budget of native memory
  * for their cache and write buffers.
  *
- * <p>The object's monitor guards only the directory locks and the shared memory, so ordinary file
- * operations run concurrently.
+ * <p>The object's monitor guards the directory locks and the shared memory. Ordinary file
+ * operations do not acquire it, so they can run concurrently.
  */
 public final class LocalFiles implements StoreFiles {
   private final long memoryBytes;

@@ -22,9 +22,9 @@ public final class NativeLibrary {
   private NativeLibrary() {}
 
   /**
-   * Unpacks the library into a directory under a fixed name, loads it, and deletes the file. If the
-   * process is killed in between, the next start replaces the file. If the directory is unusable,
-   * the method falls back to a temporary directory.
+   * Unless the library is already loaded, unpacks it into a directory under a fixed name, loads it,
+   * and deletes the file. If the process is killed in between, the next call deletes the file. If
+   * the directory is unusable, the method falls back to a temporary directory.
    *
    * @param locked a directory that no other process uses
    */
@@ -110,8 +110,8 @@ public final class NativeLibrary {
       if (adviceOnSystem(e.getCause()).isPresent()) {
         throw e;
       }
-      // Ignore the failure, because only the temporary directory is unusable. When a node later
-      // opens its store, LocalFiles loads the library with loadThrough, which uses another
+      // Ignore the failure, because its cause may be an unusable temporary directory. When a node
+      // later opens its store, LocalFiles loads the library with loadThrough, which uses another
       // directory, and checks the version.
     }
   }

@@ -235,7 +235,7 @@ final class RocksEngine implements StorageEngine {
     // key space holds the most recent batches of writes for readers such as the backup. The last
     // level may still contain deleted batches if a read handle needed them during an earlier
     // compaction. An ordinary compaction might not rewrite its files: the keys are ascending batch
-    // numbers, so new keys never fall among the deleted ones.
+    // numbers, so new keys need not overlap those files.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
@@ -446,7 +446,7 @@ final class RocksEngine implements StorageEngine {
       try {
         close();
       } catch (Failure e) {
-        // Ignore the failure. The next start deletes the file, or fails if it cannot.
+        // Ignore the failure. RocksDB tries to delete the file when it next opens the database.
       }
     }
   }

@@ -126,8 +126,7 @@ final class RocksFiles {
    * Checks the directory before RocksDB opens it, and throws {@link Damaged} if it is marked as
    * damaged, if it has table files but no CURRENT, if CURRENT names no existing MANIFEST, or if the
    * check finds a MANIFEST record with a wrong length. With such corruption of CURRENT or the
-   * MANIFEST, RocksDB would either delete intact table files or report what looks like a disk
-   * failure.
+   * MANIFEST, RocksDB could delete intact table files or report what looks like a disk failure.
    */
   void checkBeforeOpening() throws IOException {
     damage = mark();

@@ -127,8 +127,8 @@ public interface StorageEngine extends AutoCloseable {
   List<StoredFile> tables();
 
   /**
-   * Reads a table, bypassing the block cache, and verifies its checksum. Does nothing if the table
-   * is not currently one of the {@link #tables}, for example because a compaction has replaced it.
+   * Reads a table, bypassing the block cache, and verifies its checksum. A table that is no longer
+   * one of the {@link #tables}, for example after a compaction, does not count as corrupt.
    *
    * @throws Damaged if the table is corrupt
    */
@@ -186,9 +186,9 @@ public interface StorageEngine extends AutoCloseable {
   /**
    * A sorted file that is built outside the database and then added to the database unchanged. Bulk
    * data that is loaded this way bypasses the write buffer and avoids compactions. If the process
-   * crashes, an unfinished table is deleted when the database is next opened.
+   * crashes, an unfinished table is deleted when the database is next opened for writing.
    *
-   * <p>Any thread may close the table. After that, the other methods do nothing.
+   * <p>Any thread may close the table. After that, the other methods have no effect.
    */
   interface Table extends AutoCloseable {
     /**

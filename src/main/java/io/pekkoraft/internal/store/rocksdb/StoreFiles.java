@@ -16,7 +16,8 @@ import java.util.OptionalLong;
  * <p>A change to the content of a file is durable after a {@link #sync} of the file. The creation,
  * renaming or deletion of a file is durable after a sync of its directory.
  *
- * <p>Thread-safe. All methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
+ * <p>Thread-safe. All methods block. If the disk fails, they throw a {@link StorageEngine.Failure},
+ * although {@link #claim} and {@link #close} may throw other unchecked exceptions.
  */
 public interface StoreFiles extends AutoCloseable {
   /**

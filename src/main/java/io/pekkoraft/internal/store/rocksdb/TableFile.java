@@ -16,10 +16,10 @@ import org.rocksdb.SstFileWriter;
  */
 final class TableFile {
   /**
-   * The suffix of the file name. RocksDB deletes files with this suffix when it opens a database,
-   * so a file that a crash has left behind does not stay on disk. This matters because the node
-   * must remove the bytes of deleted data from all its files, and a leftover file would keep a
-   * copy.
+   * The suffix of the file name. RocksDB deletes files with this suffix when it opens a database
+   * for writing, so a file that a crash has left behind does not stay on disk. This matters because
+   * the node must remove the bytes of deleted data from all its files, and a leftover file would
+   * keep a copy.
    */
   private static final String SUFFIX = ".trash";
 

@@ -10,8 +10,8 @@ import io.pekkoraft.internal.store.RecordOutput;
  *
  * <p>An index key consists of the kind of index, a <em>name</em> such as a tag or an entity type,
  * and an offset. The value refers to the event, durable state or persistence id. Each event and
- * each change of a durable state has its own offset. The offsets that the store assigns increase in
- * commit order, are not consecutive, and are never reused.
+ * each change of a durable state has its own offset. The offsets that a group assigns increase in
+ * commit order, but are not consecutive.
  */
 public enum FeedIndex {
   /** The index of events by the entity type of their persistence id. */

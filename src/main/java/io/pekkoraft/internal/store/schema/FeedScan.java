@@ -159,7 +159,7 @@ final class FeedScan {
   private void replay(String id) {
     var head = EntityHead.require(handle, id);
     if (head.highest() >= request.numbers().to()) {
-      readTo = Long.MAX_VALUE; // No future event can be in the requested range of sequence numbers.
+      readTo = Long.MAX_VALUE; // The id has reached the end of the requested sequence numbers.
     }
     new EventScan(id, head, handle)
         .run(
@@ -208,9 +208,9 @@ final class FeedScan {
   }
 
   /**
-   * Returns true if the group may have a mark with the given key prefix. Only a persistence id with
-   * a mark can have hidden events, so if there are no marks, the page can be read without checking
-   * head records.
+   * Returns true if the group may have a mark with the given key prefix. An event whose record is
+   * stored can be hidden only if its persistence id has a mark. If there are no marks, the index
+   * entries can therefore be collected without checking head records.
    */
   private boolean mayHave(byte[] marks) {
     var found = new ArrayList<byte[]>();

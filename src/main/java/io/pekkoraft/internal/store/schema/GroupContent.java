@@ -28,8 +28,8 @@ import java.util.function.ObjLongConsumer;
  *
  * <p>A large write is stored with several Raft commands, and this class omits it until the last
  * command has been applied. This class also omits deleted data, which may keep its keys until a
- * background <em>sweep</em> drops them. This class throws a {@link MissingData} error if data that
- * should exist is missing.
+ * background <em>sweep</em> drops them. This class throws a {@link MissingData} error if it detects
+ * that data is missing.
  *
  * <p>A store that imports the export may let queries and projections resume from their offsets
  * (their positions in the order of all writes). This class therefore also provides the {@linkplain
@@ -97,7 +97,8 @@ public record GroupContent(ReadHandle handle) {
 
   /**
    * Returns true if the id's last event is stored and its offset is at most {@code offset}. In that
-   * case, the id has no event with a higher offset.
+   * case, the id has no event with a higher offset, unless its events were imported with {@code
+   * --accept-unordered-offsets}.
    */
   public boolean endsBy(String id, EntityHead head, long offset) {
     var last = handle.get(new Keys(id).event(head.highest()));

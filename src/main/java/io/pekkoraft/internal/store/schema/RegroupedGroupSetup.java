@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * receives data from two old groups, these keys would overwrite each other. They are therefore
  * <em>set aside</em>, which means that they are stored under a prefix that contains the number of
  * the old group. This class then merges them, so that the new group accepts and rejects the same
- * query offsets and nodes as the old groups did.
+ * query offsets as the old groups did, and rejects the nodes that any of them had fenced.
  */
 final class RegroupedGroupSetup {
 

@@ -26,11 +26,11 @@ import java.util.function.Predicate;
  * after the removal ignore the entity. In this class, a projection <em>starts</em> when it first
  * begins to read a tag or an entity type, so a restart does not count.
  *
- * <p>There is one removal mark for each removal and each {@link FeedTopic} (what a query selects,
- * such as a tag). The mark identifies its topic by a hash. It holds two offsets, which are
- * positions in the order of all writes: the offset of the removal, and the offset of the topic's
- * last swept event. A projection has a gap if it started before the removal and has not processed
- * that event.
+ * <p>A removal has one removal mark for each {@link FeedTopic} (what a query selects, such as a
+ * tag) of its swept events. The mark identifies its topic by a hash. It holds two offsets, which
+ * are positions in the order of all writes: the offset of the removal, and the offset of the
+ * topic's last swept event. A projection has a gap if it started before the removal and has not
+ * processed that event.
  *
  * <p>Events that are deleted without a removal normally get a <em>deletion mark</em> instead
  * ({@link DeletionMarks}). For each slice and topic, all entities share one deletion mark, which

@@ -15,7 +15,7 @@ import org.apache.pekko.Done;
  *
  * <p>If the request asks for it, the snapshots that include the event are deleted as well. That may
  * need several Raft commands, so the snapshots are deleted first, and the event is replaced last.
- * An entity that recovers therefore never sees the new event together with a snapshot that was
+ * An interrupted request therefore does not leave the new event together with a snapshot that was
  * computed from the old event.
  */
 final class ReplacementRules {

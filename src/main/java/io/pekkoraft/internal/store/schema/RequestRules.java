@@ -236,8 +236,8 @@ public final class RequestRules {
         // A projection can keep its offsets and the rows of its read model in the event store,
         // under a reserved persistence id. The only entity request that is allowed for this id is a
         // sweep, which removes deleted keys in the background. Both entities and projections mark a
-        // pending sweep with a key that is derived from the id. An entity deletion with this id
-        // would remove the projection's mark, and the projection's deleted rows would then never be
+        // pending sweep with a key that is derived from the id. An entity request such as a purge
+        // would remove the projection's mark, and the projection's deleted rows would then not be
         // swept.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }

@@ -34,9 +34,9 @@ import java.util.Optional;
  *
  * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When
  * that mark no longer fits a new write, the group's writer (the actor that assigns the offsets)
- * closes the mark and opens another. With correct clocks, a group opens one mark after each start
- * of the whole cluster. A restore into a different number of groups ({@link Regrouping}) does not
- * change the offsets, so it copies the marks along with the events.
+ * closes the mark and opens another. With correct clocks and no imports from another store, a group
+ * opens one mark after each start of the whole cluster. A restore into a different number of groups
+ * ({@link Regrouping}) does not change the offsets, so it copies the marks along with the events.
  *
  * @param first the first offset of the range
  * @param last the last offset of the range, or {@link #OPEN}

@@ -101,7 +101,7 @@ public record WriterHandover(
 
   /**
    * Returns the highest offset that the read handle includes, or 0 if no offset has been stored
-   * yet. All later writes have higher offsets.
+   * yet. All offsets that the group assigns later are higher.
    */
   public static long lastOffset(ReadHandle handle) {
     return numberAt(Keys.LAST_OFFSET, handle);

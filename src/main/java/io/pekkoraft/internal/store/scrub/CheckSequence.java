@@ -73,7 +73,7 @@ final class CheckSequence {
    * Performs one step of the current check, and returns a value that says when the next step is
    * due. Returns {@code Next.END} once all checks have run.
    *
-   * @param onRead called with the size of each read, in bytes
+   * @param onRead called with the number of bytes that each read counts against the rate limit
    */
   Next step(IntConsumer onRead) {
     if (remaining.isEmpty()) {

@@ -10,7 +10,7 @@ import java.util.function.IntConsumer;
 /**
  * Verifies the checksums of a set of files. If a file is corrupt and the scan does not repair it,
  * the check does not count as completed, so the scrub (the background verification of a node's
- * stored data) repeats it until the file has been replaced.
+ * stored data) repeats it later.
  *
  * @param onEnd called when the scan has finished, with a description of the corruption, or with an
  *     empty value if no corruption remains

@@ -39,8 +39,8 @@ final class KeyCheck implements ScrubCheck {
    *
    * @param spans a function that receives a key, and compares the span that starts at that key
    * @param position called with the key at which a later check must resume, or with an empty key
-   *     once the last span has been compared. The resume key never advances past a span that
-   *     differed, because the later check would then miss the difference
+   *     once the last span has been compared. The resume key never advances past a span whose
+   *     result is not {@link ComparisonResult#SOUND}, because the later check would skip that span
    * @param onEnd called at the end of the check with the worst result of the compared spans. The
    *     check ends early if the result of a span is {@link ComparisonResult#OUTVOTED}, or is still
    *     {@link ComparisonResult#UNKNOWN} after several attempts

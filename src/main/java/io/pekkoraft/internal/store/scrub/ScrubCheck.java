@@ -15,7 +15,7 @@ interface ScrubCheck {
    * {@code Next.END} if the check has finished. If this method throws, the check is aborted. A
    * periodic pass repeats an aborted check later.
    *
-   * @param onRead called with the size of each read, in bytes
+   * @param onRead called with the number of bytes that each read counts against the rate limit
    */
   Next step(IntConsumer onRead) throws IOException;
 

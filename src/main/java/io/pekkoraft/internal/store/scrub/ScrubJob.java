@@ -52,7 +52,7 @@ final class ScrubJob implements BackgroundJob {
      * replicas of their groups. When replicas differ, the majority decides which data is correct. A
      * copied replica would repeat any corruption of its source, so it does not count toward that
      * majority at first. It counts once a comparison has confirmed its data. This task runs that
-     * comparison without waiting for the next pass.
+     * comparison without waiting for the next pass, unless periodic passes are disabled.
      */
     COPIES,
 

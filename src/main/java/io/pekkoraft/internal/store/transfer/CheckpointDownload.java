@@ -26,13 +26,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies the data of an event store replica from another node. A replica stores the numbered
- * batches of writes that its <em>peer</em> (its Raft actor) applies. The replica needs a copy if
- * its own data is older than the oldest log entry that its leader still has. The leader then offers
- * a Raft snapshot, which names a batch but does not contain the data. The peer can install the
- * snapshot only once the replica has all data up to that batch.
+ * batches of writes that its <em>peer</em> (its Raft actor) applies. The replica needs a copy if it
+ * lacks batches that the Raft log can no longer supply. The leader then offers a Raft snapshot,
+ * which names a batch but does not contain the data. The peer can install the snapshot only once
+ * the replica has all data up to that batch.
  *
  * <p>Copying a large replica can take an hour, during which the group may write tens of GB and
- * change its leader. No two replicas have identical files, so the download stays with one
+ * change its leader. Each replica writes its own files, so the download stays with one
  * <em>source</em> peer, whether or not that peer is still the leader. The download fetches the
  * files of a <em>checkpoint</em> (a consistent snapshot of the source's database files), switches
  * the replica to these files, and then pulls the batches that the source has retained since the
@@ -96,9 +96,9 @@ final class CheckpointDownload {
   private Optional<RemoteCheckpoint> source = Optional.empty();
 
   /**
-   * The highest number of bytes of the current checkpoint that have been on the local disk so far.
-   * The actual number can be lower, because a retry fetches a partly received file again from its
-   * first byte.
+   * The furthest progress that this download has recorded for the current checkpoint, in bytes. The
+   * number of bytes on the local disk can be lower, for example because a retry fetches a partly
+   * received file again from its first byte.
    */
   private long copiedBytes;
 
@@ -325,9 +325,10 @@ final class CheckpointDownload {
   /**
    * Returns the checkpoint reopened at the former source (the peer from which the unfinished copy
    * came), or opens a checkpoint at the leader if the former source is still failing at the
-   * {@linkplain #sourceDeadlineNanos deadline}. A pending request to the former source times out
-   * one retry interval after that deadline. If the deadline has already passed, the interval counts
-   * from this call. The switch is urgent, because the group may need this replica to form a quorum.
+   * {@linkplain #sourceDeadlineNanos deadline}. A pending request to the former source times out no
+   * later than one retry interval after that deadline. If the deadline has already passed, the
+   * interval counts from this call. The switch is urgent, because the group may need this replica
+   * to form a quorum.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
@@ -421,8 +422,8 @@ final class CheckpointDownload {
 
   /**
    * Suspends the download because the missing files do not fit on the local disk. The checkpoint is
-   * closed, because the source would otherwise have to retain all its new writes until an operator
-   * has enlarged this disk.
+   * closed, because the source would otherwise keep retaining its new writes while the download
+   * waits for space.
    */
   private Next stopForSpace(long lackingBytes) {
     source.ifPresent(RemoteCheckpoint::close);
@@ -497,8 +498,8 @@ final class CheckpointDownload {
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      // The local peer has not requested the download yet, so it is the local disk that has failed.
-      // The local peer reports such a failure itself.
+      // The local peer has not requested the download yet, so the failure is local and does not
+      // count against the source.
       return Next.after(DownloadTimeout.MIN);
     }
     // If a request to the source has timed out, date the failure back, because the request has

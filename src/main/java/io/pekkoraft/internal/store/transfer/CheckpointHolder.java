@@ -157,8 +157,8 @@ final class CheckpointHolder {
               + " the node from which the data is copied, or raise pekko-raft.event-store.copy-rate"
               + " on the receiving node");
     }
-    // If the page has several batches and exceeds maxBytes by more than half, leave out the last
-    // batch, because a very large batch may fit into a message only on its own.
+    // If the page has several batches and exceeds maxBytes by more than half, leave out at least
+    // the last batch, because a very large batch may fit into a message only on its own.
     var earlier = page.batches().subList(0, Math.max(0, page.batches().size() - 1));
     var isTooLarge = !earlier.isEmpty() && bytesOf(page) > request.maxBytes() * 3L / 2;
     return isTooLarge

@@ -28,9 +28,8 @@ import org.slf4j.LoggerFactory;
  * lease expires. A checkpoint that has survived a restart of the node starts with a new lease.
  *
  * <p>A checkpoint that is still in use is also deleted if the disk is nearly full and the
- * checkpoint keeps more than {@link #MAX_REPLACED_BYTES} of replaced files. A node with a full disk
- * stops accepting writes, but its compactions continue, and together with a checkpoint they can
- * double the disk usage of a replica.
+ * checkpoint keeps more than {@link #MAX_REPLACED_BYTES} of replaced files. Compactions continue on
+ * a nearly full disk, and together with a checkpoint they can double the disk usage of a replica.
  */
 final class CheckpointLeases implements BackgroundJob {
   static final Duration SHORT = Duration.ofSeconds(60);

@@ -59,7 +59,7 @@ public final class CheckpointService {
 
   /**
    * The timeout of each request. It is long because the serving node must flush the replica and
-   * hard-link all of its files in order to create a checkpoint.
+   * hard-link its table files in order to create a checkpoint.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -21,9 +21,10 @@ import java.util.Set;
  * of writes that the source has applied since.
  *
  * <p>A download without failures passes through {@link #QUEUED}, {@link #OPENING}, {@link
- * #FETCHING}, {@link #CATCHING_UP} and {@link #STANDING_BY}. It can finish in any state, as soon as
- * the local Raft peer no longer needs it. The downloads of a node normally run one at a time, and
- * the download that is allowed to run is said to have the <em>turn</em>.
+ * #FETCHING} (unless the local replica already has the checkpoint's data), {@link #CATCHING_UP} and
+ * {@link #STANDING_BY}. It can finish in any state, once the local Raft peer no longer needs it.
+ * The downloads of a node normally run one at a time, and the download that is allowed to run is
+ * said to have the <em>turn</em>.
  */
 enum DownloadState {
   /**

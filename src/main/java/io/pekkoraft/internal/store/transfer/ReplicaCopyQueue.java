@@ -27,8 +27,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * behind to catch up from the Raft log.
  *
  * <p>The downloads take turns. Two concurrent downloads would each take twice as long, and their
- * sources would have to retain twice as many writes in the meantime. A download that has stalled
- * loses its turn.
+ * sources would have to retain twice as many writes in the meantime. A download that has stalled no
+ * longer makes the others wait.
  */
 public final class ReplicaCopyQueue implements BackgroundJob {
   private static final String RATE = "pekko-raft.event-store.copy-rate";

@@ -27,8 +27,9 @@ public final class EventWriter {
   /**
    * Submits requests for execution. The execution is normally linearizable. One exception is a
    * request that accepts stale data. Requests for the same persistence id are executed one at a
-   * time, in the order of the calls. A request is rejected if the group has recorded that the
-   * sending node was evicted from the cluster (see {@link NodeFencing}).
+   * time, in the order of the calls, except that a retried read may run after later requests. A
+   * request is rejected if the group has recorded that the sending node was evicted from the
+   * cluster (see {@link NodeFencing}).
    */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));
@@ -45,8 +46,8 @@ public final class EventWriter {
   }
 
   /**
-   * Pauses writing. The writes that have already been assigned their offsets (positions in the
-   * order of all writes) are still committed, and all other writes wait until the pause is over.
+   * Pauses writing. The writer still proposes the writes that have already been assigned their
+   * offsets (positions in the order of all writes), but new writes wait until the pause is over.
    * Reads normally continue. A read waits too if, for example, it is queued behind a waiting write
    * of the same persistence id.
    *
@@ -65,7 +66,7 @@ public final class EventWriter {
   /**
    * Checks whether the group has finished writing. This is meant for a node that is closed, which
    * means that it rejects new writes, for example during a shutdown of the cluster. On such a node,
-   * the result is true if this writer is the group's current writer and no write is still in
+   * the result is true only if this writer is the group's current writer and no write is still in
    * progress. Every write that this writer or an earlier writer of the group has started has then
    * been committed or has failed permanently.
    *

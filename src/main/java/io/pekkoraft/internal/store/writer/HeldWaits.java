@@ -42,8 +42,8 @@ import java.util.function.LongSupplier;
  * stored data, so a request that is released too early is simply held again.
  *
  * <p>This class also holds the {@link WatchWaits} requests of the instances. These are long polls
- * that are answered when a reader starts to wait, so that the instances know that they should
- * commit without delay.
+ * that are answered when a reader starts to wait, so that the instances know that they should read
+ * their sources without pausing.
  */
 final class HeldWaits {
   private record Instance(long buildNumber, String key) {

@@ -42,8 +42,8 @@ import org.slf4j.LoggerFactory;
 final class JobQueue {
 
   /**
-   * The maximum number of attempts to execute a job. When this many sessions have stopped while
-   * they were executing the job, the job fails.
+   * The maximum number of attempts to execute a job. An attempt is counted each time a session that
+   * has stopped returns the job through {@link #retry}.
    */
   private static final int MAX_ATTEMPTS = 3;
 

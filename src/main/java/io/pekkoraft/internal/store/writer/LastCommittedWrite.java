@@ -31,9 +31,9 @@ public final class LastCommittedWrite {
   private LastCommittedWrite() {}
 
   /**
-   * Returns the time of the peer's last event or durable state that is certainly committed, in
-   * milliseconds since 1970. Returns empty if the log entries in {@code details} contain no such
-   * event or durable state.
+   * Returns the newest timestamp in the last batch that is certainly committed and writes an event
+   * or a durable state, in milliseconds since 1970. Returns empty if the log entries in {@code
+   * details} contain no such batch.
    */
   public static Optional<Long> timeIn(PeerDetails details) {
     var batches = new ArrayList<Batch>();

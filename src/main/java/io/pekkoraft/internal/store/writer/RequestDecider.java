@@ -20,8 +20,7 @@ import java.util.function.Consumer;
  * Decides the requests of a {@link WriterSession} without blocking the <em>writer</em>, which is
  * the actor on the leader's node that executes the requests to one Raft group of the event store. A
  * session is one period in which this actor is the group's only writer. To decide a request is to
- * evaluate it with the {@link RequestRules}, which yields a result, a rejection, or changes to
- * write.
+ * evaluate it against the current data, which yields a result, a rejection, or changes to write.
  *
  * <p>Some requests, including most appends, need only the {@link EntityHead} (head record) of their
  * persistence id, which holds its sequence numbers. If that record is cached, such a request is

@@ -72,9 +72,8 @@ final class WriteSequencer {
   /**
    * A write that waits for the commit of its batch.
    *
-   * @param result the reply that the client receives after the commit. Some requests need more than
-   *     one write. After each of these writes except the last, {@code followUp} makes the writer
-   *     execute the request again instead of replying
+   * @param result the reply that the client receives after the commit, unless {@code followUp}
+   *     makes the writer execute the request again, for example because it needs several writes
    * @param head the new head record (the sequence numbers) of the persistence id, if the write
    *     changes it
    */

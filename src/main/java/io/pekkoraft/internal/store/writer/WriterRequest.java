@@ -40,9 +40,9 @@ public final class WriterRequest {
   final LongConsumer reservation;
 
   /**
-   * The number of times that a {@link WriterSession} stopped while it was executing this request,
-   * and the request had not taken effect. A session is a period in which this node is the group's
-   * only writer. The next session can normally execute the request again.
+   * The number of attempts to execute this request that had no effect because their {@link
+   * WriterSession} stopped. A session is a period in which this node is the group's only writer.
+   * The next session can normally execute the request again.
    */
   int attempts;
 
@@ -50,8 +50,8 @@ public final class WriterRequest {
   boolean holdsId;
 
   /**
-   * The object that has taken this request from the {@link JobQueue}, and must answer it or return
-   * it to the queue. Null if there is no such object.
+   * The session that has taken this request from the {@link JobQueue}, or the queue's map of
+   * postponed reads (see {@link JobQueue#repeatAfterSweep}). Null if neither has the request.
    */
   @Nullable Object holder;
 

@@ -209,9 +209,9 @@ final class WriterSession {
   // Executing requests.
 
   /**
-   * Takes the jobs that are ready (see {@link JobQueue}) from the queue, and starts the reads and
-   * proposals that are due. The actor calls this method once after all the messages that were in
-   * its mailbox, so that their writes can share a batch.
+   * Takes ready jobs (see {@link JobQueue}) from the queue, and starts the reads and proposals that
+   * are due. The actor calls this method once after all the messages that were in its mailbox, so
+   * that their writes can share a batch.
    *
    * @param mayWrite false while a backup has paused writing. See {@link SessionState#PAUSED}
    */
@@ -399,7 +399,7 @@ final class WriterSession {
 
   /**
    * Handles the read of the fence that was started to confirm a set of replies. If the session's
-   * epoch is still current, no other writer existed when these replies were computed, so they can
+   * epoch is still current, no newer writer existed when these replies were computed, so they can
    * be sent.
    */
   void onConfirmed(Confirmed confirmed) {

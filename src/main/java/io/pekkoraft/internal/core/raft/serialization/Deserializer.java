@@ -122,10 +122,10 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * From now on, checks every value that a {@link PekkoCommandCodec} of this actor system
-   * serializes with Jackson. If the deserialized copy differs from the value, {@code listener}
-   * receives the difference. The test kit's simulator uses this method to fail a test where a real
-   * node would at most log a warning.
+   * From now on, checks every value that a {@link PekkoCommandCodec} of this actor system passes
+   * directly to one of Pekko's Jackson serializers. If the deserialized copy differs from the
+   * value, {@code listener} receives the difference. The test kit's simulator uses this method to
+   * fail a test where a real node would at most log a warning.
    */
   public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
     changedValues.reportAllTo(listener);

@@ -18,7 +18,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * Converts the application's objects, such as commands, results and events, to and from bytes with
+ * Converts the application's objects, such as commands, queries and results, to and from bytes with
  * Pekko Serialization. Each non-empty payload includes the serializer id and the manifest, so that
  * it can be decoded on another node or after a restart. Not thread-safe.
  *

@@ -54,7 +54,8 @@ final class EventReplay implements AutoCloseable {
    *
    * @return the event, or empty if the journal rejected the event with this sequence number, and
    *     stored only a placeholder ({@link LogRecord.Kind#REJECTED})
-   * @throws WalException if the event is missing or corrupt, or was deleted during the replay
+   * @throws WalException if the event is missing or corrupt, or can no longer be read because it
+   *     was deleted during the replay
    */
   Optional<WalEvent> next() throws IOException {
     LogRecord record = read(next++);

@@ -23,10 +23,10 @@ public final class FactorySetting {
   private FactorySetting() {}
 
   /**
-   * Returns true if the peers or the WAL record their metrics with Micrometer. That is the case if
-   * the setting is {@code micrometer}. For any other non-empty value, such as {@code auto}, it is
-   * the case if {@code pekko-raft.http.port} is not {@code off} and Micrometer's Prometheus
-   * registry is on the class path.
+   * Returns true if Micrometer is enabled. That is the case if the setting is {@code micrometer}.
+   * For any other non-empty value, such as {@code auto}, it is the case if {@code
+   * pekko-raft.http.port} is not {@code off} and Micrometer's Prometheus registry is on the class
+   * path.
    */
   public static boolean usesMicrometer(ClassicActorSystemProvider system) {
     var classic = (ExtendedActorSystem) system.classicSystem();

@@ -25,7 +25,7 @@ import scala.concurrent.BlockContext;
  *
  * <p>While the disk is stalled, writes wait without a timeout, because after a timeout the caller
  * could not know whether its write is on disk. The queue needs no size limit, because a persistent
- * actor has only one write in progress at a time.
+ * actor waits for a reply from the journal before it sends its next write.
  *
  * <p>After a write to the disk has failed, all further writes are rejected. The state of the disk
  * after a failed sync is unknown, and a later successful sync does not prove that the earlier bytes
@@ -33,7 +33,7 @@ import scala.concurrent.BlockContext;
  * ReopeningWal} reopens the WAL.
  *
  * <p>Lock order: a commit holds {@link #commitLock} while it acquires the monitors of {@link
- * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. Queuing a write acquires only {@link
+ * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. The queue is guarded by {@link
  * #lock}, which is never held during I/O.
  */
 final class GroupCommit implements AutoCloseable {
@@ -78,8 +78,8 @@ final class GroupCommit implements AutoCloseable {
   private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
-  // `lock` guards the following fields. `queuedWrites` and `queuedBytes` include each write from
-  // its arrival until its sync is done.
+  // `lock` guards the following fields. `queuedWrites` and `queuedBytes` include each write other
+  // than a barrier, from its arrival until its sync is done.
   private Deque<PendingWrite> queue = new ArrayDeque<>();
   private int queuedWrites;
   private long queuedBytes;
@@ -222,8 +222,8 @@ final class GroupCommit implements AutoCloseable {
   /**
    * Commits the waiting writes on the current thread of the {@code writer} executor, provided that
    * its pool can replace a thread that blocks on a stalled disk. Such a pool is recognized by its
-   * threads having their own {@code BlockContext}. With any other pool, this commit and all later
-   * commits run on {@code slowWriter}.
+   * threads having their own {@code BlockContext}. With any other pool, this task and all later
+   * commit tasks run on {@code slowWriter}.
    */
   private void commitOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();

@@ -55,8 +55,9 @@ final class LogScan {
   /**
    * Scans the log in {@code directory}.
    *
-   * @param onDamage receives a description of each corrupt byte range or missing file. Unless the
-   *     callback throws, the scan continues with the next valid batch
+   * @param onDamage receives a description of each case of damage, which does not include a
+   *     {@linkplain #lostEnd lost end}. Unless the callback throws, the scan continues with the
+   *     next valid batch
    */
   static LogScan run(Path directory, Consumer<String> onDamage) throws IOException {
     var scan = new LogScan(directory, onDamage);

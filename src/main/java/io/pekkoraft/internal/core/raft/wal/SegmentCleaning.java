@@ -49,7 +49,8 @@ record SegmentCleaning(int segmentBytes) {
 
   /**
    * Returns the number of bytes that cleaning is certain to free, or a value of 0 or less if it may
-   * free nothing. The calculation allows for three segments in excess of the goal: one that {@link
+   * free nothing. Each segment counts as at least {@code segmentBytes}, even if its file is
+   * smaller. The calculation allows for three segments in excess of the goal: one that {@link
    * #choose} tolerates, one that contains the copied records, and the newest segment.
    */
   long reclaimableBytes(Collection<WalSegment> all) {

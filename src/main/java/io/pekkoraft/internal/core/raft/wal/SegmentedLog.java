@@ -17,9 +17,9 @@ import java.util.List;
  *
  * <p>The record of an event is <em>needed</em> until the event is deleted. Events are deleted by
  * appending a <em>deletion record</em>, which marks all events of a persistence id up to a sequence
- * number as deleted. A deletion record is needed until the next one for the same persistence id is
- * written. If a record is copied to a newer segment to reclaim space ({@link SegmentCleaning}),
- * only the copy is needed.
+ * number as deleted. A deletion record is needed until another one for the same persistence id
+ * supersedes it. If a record is copied to a newer segment to reclaim space ({@link
+ * SegmentCleaning}), only the copy is needed.
  *
  * <p>A segment without needed records is removed only when a new segment is started. At that point,
  * the deletion records and copies that made its records unneeded are themselves in sealed segments.
@@ -60,8 +60,8 @@ final class SegmentedLog implements AutoCloseable {
    * manifest.
    *
    * @param scan the result of {@link LogScan#requireIntact}
-   * @param segmentBytes the size of a segment, in bytes. A segment exceeds this size only to hold a
-   *     single larger batch
+   * @param segmentBytes the size of a segment, in bytes. A segment exceeds this size only if its
+   *     first batch does not fit into it
    */
   static SegmentedLog open(LogScan scan, int segmentBytes) throws IOException {
     var log = new SegmentedLog(scan, segmentBytes);
@@ -296,8 +296,8 @@ final class SegmentedLog implements AutoCloseable {
 
   /**
    * Records in the manifest that an operator has accepted the most recent loss of acknowledged
-   * writes. Until then, the recovery of the application's persistent actors fails. Afterward, they
-   * recover from the remaining events.
+   * writes. Until then, the persistent actors that use this journal cannot recover, except for Raft
+   * peers. Afterward, they recover from the remaining events.
    */
   synchronized void acceptLoss() throws IOException {
     save(manifest.withLossAccepted());

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * <p>The sequence numbers of a persistence id have no gaps and no duplicates. A write that would
  * cause a gap or a duplicate is rejected, and a replay that finds a gap fails.
  *
- * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be
- * short or run on another executor.
+ * <p>The future of a successful write completes on the thread that syncs the journal, so its
+ * callbacks must be short or run on another executor.
  */
 final class Wal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Wal.class);
@@ -59,7 +59,8 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Opens the WAL in the configured directory, and creates the directory if it does not exist.
+   * Opens the WAL in the configured directory. If {@code failed} is empty and the directory does
+   * not exist, this method creates it.
    *
    * @param failed the closed WAL that the new instance replaces after a failure, if any. Running
    *     actors rely on the writes that the failed WAL has acknowledged, so the directory must still
@@ -172,8 +173,8 @@ final class Wal implements AutoCloseable {
    * from another journal. Later events must have consecutive numbers; otherwise the future fails
    * with {@link WalException.OutOfSequence}.
    *
-   * @param events the encoded events, or markers for events that were rejected because they could
-   *     not be serialized
+   * @param events the encoded events, or markers for rejected events (see {@link
+   *     LogRecord.Kind#REJECTED})
    */
   CompletableFuture<Void> append(List<LogRecord> events) {
     if (events.isEmpty()) {
@@ -216,9 +217,10 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Returns the highest sequence number that the persistence id has ever used, even if that event
-   * has been deleted, or 0 if the persistence id is new. The result waits for all previously queued
-   * writes, so that a restarted actor sees the writes that it started before the restart.
+   * Returns the highest sequence number that the log has recorded for the persistence id, even if
+   * that event has been deleted, or 0 if the persistence id is new. The result waits for all
+   * previously queued writes, so that a restarted actor sees the writes that it started before the
+   * restart.
    */
   CompletableFuture<Long> highestSequenceNr(String persistenceId) {
     return commits.barrier().thenApply(ready -> log.index().highestSequenceNr(persistenceId));
@@ -339,7 +341,7 @@ final class Wal implements AutoCloseable {
   /**
    * Starts a new segment, which reclaims disk space because the log removes unneeded segments at
    * that point (see {@link SegmentedLog#startSegment}). This method is queued as a write without
-   * records, because only the thread that commits writes may change the log.
+   * records, because only the thread that commits writes may start a segment.
    */
   private List<LogRecord> startSegment() {
     try {

@@ -167,7 +167,7 @@ public final class WalExtension implements Extension {
    * @throws WalException.Damaged if the WAL finds that acknowledged writes cannot be recovered. If
    *     only the newest writes are missing, the WAL may instead open and record the loss (see
    *     {@link #lastLoss})
-   * @throws IllegalArgumentException if a setting has the right type but an invalid value
+   * @throws IllegalArgumentException if the configured metrics factory cannot be created
    */
   public static void open(ClassicActorSystemProvider system) {
     var extension = ID.get(system);
@@ -320,8 +320,7 @@ public final class WalExtension implements Extension {
     try {
       return openFailure == null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
     } catch (Exception e) {
-      // Catch checked exceptions too, because a serializer written in Scala can throw them without
-      // declaring them.
+      // Catch checked exceptions too, because Scala code can throw them without declaring them.
       return CompletableFuture.failedFuture(e);
     }
   }

@@ -6,7 +6,7 @@
  * <p>Each actor system has one write-ahead log (WAL), to which the plugin appends the events of all
  * its persistent actors. The log is split into segment files. Writes that are waiting at the same
  * time are normally written as one batch, with one sync (group commit). A write is acknowledged
- * once it is on disk. Missing or corrupt events are reported as errors.
+ * once it is on disk. A replay fails if it finds that an event is missing or corrupt.
  *
  * <p>This package implements no part of the Raft algorithm. Here, "log" means the write-ahead log,
  * not a Raft log.

@@ -126,10 +126,10 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * Returns an upper bound for the serialized size of a heartbeat or reply, in bytes. The names of
-   * the group and the peers are ASCII, so each character counts as one byte. The sender's name is
-   * counted twice, because both the {@link PeerDelivery} and the Raft message inside it contain
-   * that name.
+   * Returns an upper bound for the number of bytes that a heartbeat or reply adds to a coalesced
+   * message. The names of the group and the peers are ASCII, so each character counts as one byte.
+   * The sender's name is counted twice, because both the {@link PeerDelivery} and the Raft message
+   * inside it contain that name.
    */
   public static int maxSize(PeerDelivery delivery) {
     return MAX_BYTES_WITHOUT_NAMES

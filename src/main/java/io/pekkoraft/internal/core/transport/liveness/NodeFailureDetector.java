@@ -182,8 +182,8 @@ public final class NodeFailureDetector {
   }
 
   /**
-   * Returns true if the given node has recently sent a ping to this node. Such a node is running,
-   * and may still be waiting for replies to its requests.
+   * Returns true if the given node has recently sent a ping to this node. Such a node may still be
+   * waiting for replies to its requests.
    */
   public synchronized boolean hasPinged(Address node) {
     return liveness.hasPinged(node);

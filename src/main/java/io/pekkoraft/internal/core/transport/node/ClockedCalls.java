@@ -23,9 +23,9 @@ import org.apache.pekko.pattern.StatusReply;
  * Persistence journal). The event store uses the clock as a lower bound for new offsets.
  *
  * <p>The sender appends its clock value to each request and each successful reply. The receiver
- * removes the value and advances its own clock to at least that value. A write that follows such a
- * message therefore has a higher offset than the writes that the sender knew of, even if the wall
- * clocks of the nodes differ.
+ * removes the value and advances its own clock to at least that value. A new offset that the
+ * receiver assigns afterwards is therefore higher than the offsets that the sender knew of, even if
+ * the wall clocks of the nodes differ.
  */
 public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {

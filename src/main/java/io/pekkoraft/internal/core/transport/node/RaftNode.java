@@ -84,7 +84,7 @@ public final class RaftNode implements Extension {
 
   /**
    * How often the peers that other nodes have announced are checked for expiry. A peer's address is
-   * removed if its announcement was not repeated during the last interval.
+   * removed if the peer was not announced during the last interval.
    */
   private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
@@ -271,7 +271,8 @@ public final class RaftNode implements Extension {
 
   /**
    * Notifies the other nodes that this node is shutting down. The returned stage completes when
-   * this node has answered their requests in flight, or after the shutdown timeout.
+   * this node has answered their requests in flight, or after the shutdown timeout. It does not
+   * wait for subscribers' polls for notifications.
    */
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
@@ -322,7 +323,8 @@ public final class RaftNode implements Extension {
   /**
    * Returns the extension of the actor system, and starts it on the first call.
    *
-   * @throws IllegalArgumentException if a setting is missing or invalid
+   * @throws IllegalArgumentException if remoting or {@code pekko-raft.node.enabled} is off, or if a
+   *     setting is out of range
    */
   public static RaftNode get(ActorSystem<?> system) {
     return ID.apply(system);
@@ -375,7 +377,7 @@ public final class RaftNode implements Extension {
 
   /**
    * Starts announcing periodically to all other nodes that a peer runs on this node. A node whose
-   * {@link PeerLocator} does not list the peer accepts the announcement if its setting {@code
+   * {@link PeerLocator} does not list the peer accepts the announcement only if its setting {@code
    * accept-newcomers} is on.
    */
   public void announce(String group, PeerId peer) {

@@ -100,8 +100,8 @@ public final class TypedService<Q, R> {
 
   /**
    * Sends a request to a node. If the target is this node, the handler is called directly. The
-   * timeout uses a JDK timer instead of Pekko's scheduler, so that a thread that waits for the
-   * result does not hang when the actor system terminates.
+   * timeout uses {@link SystemClock#orTimeout} instead of Pekko's scheduler, so that a thread that
+   * waits for the result does not hang when the actor system terminates.
    *
    * @param node the target node, or empty for this node
    * @return the reply. If the future fails, {@link ExceptionCauses#reasonOf} gives a description of

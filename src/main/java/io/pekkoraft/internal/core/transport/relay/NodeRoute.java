@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * by then.
  *
  * <p>In the diagram, "unreachable" means that the node has been unreachable for {@link
- * #PINGS_TO_DECIDE} ping intervals in a row. The route is then called <em>broken</em>. This class
- * is thread-safe.
+ * #PINGS_TO_DECIDE} ping intervals in a row. The route is then called <em>broken</em>. On a direct
+ * route, a pong over the direct link restarts this count. This class is thread-safe.
  */
 final class NodeRoute {
   /**

@@ -399,7 +399,8 @@ public final class InboundRequests {
    * <p>A request from before a restart may arrive after newer requests, and two uids do not show
    * which start was the later one. A sliding window of request numbers is therefore kept for each
    * of two uids. When a third uid appears, the uid that appeared first is <em>retired</em>: its
-   * process is assumed to have exited, and its requests count as duplicates.
+   * process is assumed to have exited, and its requests count as duplicates for as long as the uid
+   * is remembered.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * query and result by serializing and deserializing them, as if the peer ran on another node.
  *
  * <p>Without this copy, a result that has no serializer would pass all tests in a single JVM, and
- * would work in production only until another node became the leader. The copying runs on the
- * caller's threads, not on the peer's thread.
+ * would work in production only until another node became the leader.
  *
  * <p>A command is not copied here, because the leader serializes it for the log anyway. Values that
  * are known to survive serialization unchanged, such as the results of the library's replicated

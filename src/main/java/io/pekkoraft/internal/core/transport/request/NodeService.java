@@ -44,8 +44,9 @@ public interface NodeService {
   }
 
   /**
-   * Returns true if nodes whose address this node does not know may call this service. Such a
-   * service is responsible for checking its callers.
+   * Returns true if nodes whose address this node does not know may call this service even when
+   * {@code pekko-raft.node.accept-newcomers} is off. Such a service is responsible for checking its
+   * callers.
    */
   default boolean acceptsNewcomers() {
     return false;

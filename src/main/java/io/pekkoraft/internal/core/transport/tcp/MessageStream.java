@@ -16,9 +16,9 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
  *
  * <p>Each group has one stream for its snapshot chunks and one for its log replication and other
  * Raft messages. Requests, replies, {@linkplain #BULK_REPLIES bulk replies} and control messages
- * each have one stream for the whole connection. Control messages include most pings, and those
- * heartbeats that {@linkplain AppendEntries#mayOvertake may overtake} the earlier messages of their
- * group.
+ * each have one stream for the whole connection. Control messages include most pings, messages that
+ * combine the heartbeats or heartbeat replies of several groups, and those heartbeats that
+ * {@linkplain AppendEntries#mayOvertake may overtake} the earlier messages of their group.
  *
  * @param group the name of the Raft group for a log or snapshot stream; otherwise the empty string
  */
@@ -71,8 +71,8 @@ record MessageStream(Kind kind, String group) {
   }
 
   /**
-   * Returns true if the receiver needs the data of this stream without gaps, so that after one
-   * message has been dropped, the data that follows is useless.
+   * Returns true if this stream can carry log entries or snapshot chunks, which the receiver needs
+   * without gaps.
    */
   boolean isContiguous() {
     return kind == Kind.LOG || kind == Kind.SNAPSHOT;

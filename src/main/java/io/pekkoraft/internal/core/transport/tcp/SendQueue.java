@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendQueue {
   /**
-   * The total number of queued bytes beyond which the queue accepts only urgent frames, and frames
-   * of streams that have less than {@link #SHORT_LANE_BYTES} queued.
+   * The total number of bytes in the streams' backlogs beyond which the queue accepts only urgent
+   * frames, and frames of streams whose backlog is smaller than {@link #SHORT_LANE_BYTES}.
    */
   static final int SOFT_LIMIT_BYTES = 8 << 20;
 

@@ -120,9 +120,8 @@ record SocketImplementation(
    * Creates a Netty 4.2 event loop that normally returns to network I/O after running tasks for
    * about {@link #MAX_TASK_MILLIS}. By default, such a loop runs tasks for up to 1 s before it
    * reads from the network. This library can run the actors of its Raft peers as tasks on these
-   * loops, so busy actors would delay heartbeats beyond the election timeout. The constructor that
-   * is called here is the only way to lower that time without affecting the application's own event
-   * loops.
+   * loops, so busy actors could delay heartbeats beyond the election timeout. The shorter time is
+   * passed to the loop's constructor so that it does not affect the application's own event loops.
    */
   private EventLoop newLoopOf42(Executor thread) throws ReflectiveOperationException {
     var handler = channelClass(isEpoll() ? "epoll.EpollIoHandler" : "nio.NioIoHandler");

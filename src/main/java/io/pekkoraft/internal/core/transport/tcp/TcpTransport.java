@@ -55,7 +55,7 @@ public final class TcpTransport implements NodeTransport {
 
   /**
    * An inbound connection is closed if no data arrives for this many seconds. Nodes ping each other
-   * much more often, so a connection that is silent for this long is broken.
+   * much more often, so a connection that is silent for this long is broken or no longer in use.
    */
   private static final int READ_TIMEOUT_SECONDS = 30;
 

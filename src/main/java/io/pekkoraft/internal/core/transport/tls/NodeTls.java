@@ -29,8 +29,9 @@ import scala.reflect.ClassTag;
  * Pekko's Artery remoting. {@code TcpTransport} requests a {@link Handshake} for each connection.
  *
  * <p>This class creates the application's {@link SSLEngineProvider} in the same way as Artery, and
- * calls it with the same arguments. The library's port and Artery's port therefore use the same
- * keys, trusted authorities and session checks. A provider may block when it creates an engine.
+ * calls it with Artery's hosts and ports. The library's port and Artery's port therefore use the
+ * same keys, trusted authorities and session checks. A provider may block when it creates an
+ * engine.
  */
 public final class NodeTls {
   private final SSLEngineProvider provider;

@@ -26,8 +26,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * persistence id, and appends their events to the event store.
  *
  * <p>Pekko distinguishes a rejected write from a failed write, and a rejection promises that
- * nothing was stored. A write is therefore reported as rejected only if it cannot be serialized or
- * is too large. Any other error fails the whole call.
+ * nothing was stored. This class therefore rejects a write only if it cannot be serialized or is
+ * too large. Any other error fails the whole call.
  *
  * <p>The steps of a call may run on different threads. But each step starts only when the previous
  * step has completed, so the fields need no lock. Every code path must reach {@link #end}, because
@@ -132,7 +132,7 @@ final class JournalWrite {
   /**
    * Starts to append the writes after all serializers have completed. If an atomic write cannot be
    * serialized, only that write is rejected. The other writes are stored, which leaves a gap in the
-   * sequence numbers.
+   * sequence numbers. However, a serializer that times out fails the whole call.
    */
   private void onSerialized(List<List<Encoding>> encodings) {
     for (var write : encodings) {

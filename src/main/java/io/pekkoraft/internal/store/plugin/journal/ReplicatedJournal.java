@@ -50,8 +50,9 @@ final class ReplicatedJournal extends DirectJournal {
 
   /**
    * Records the gap in the sequence numbers that a write leaves if it is rejected because an event
-   * adapter has thrown an exception. The actor does not reuse the sequence numbers of a rejected
-   * write, so its next write would otherwise fail as if the store had lost events.
+   * adapter has thrown an exception. An actor that keeps running does not reuse the sequence
+   * numbers of a rejected write, so its next write would otherwise fail as if the store had lost
+   * events.
    */
   @Override
   protected CompletionStage<?> onRejected(List<AtomicWrite> writes) {

@@ -69,7 +69,7 @@ final class CurrentStates {
 
   private Source<Entry, NotUsed> missed() {
     return changed()
-        // A state with revision 1 was created after the query started, so it was not missed.
+        // A state with revision 1 has not changed since it was created, so it was not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
         // Collect all ids before loading the first state, so that a slow consumer does not give

@@ -57,8 +57,8 @@ record FeedEntries(
 
   /**
    * Returns a variant whose streams include the deleted events that are retained for projections,
-   * and whose readers are not shown in the status. Operator commands use it, because they must not
-   * overlook an event that a projection would still receive.
+   * and whose readers are not shown in the status. {@link FeedLookup#first} uses it, because that
+   * method must not overlook an event that a projection would still receive.
    */
   FeedEntries asForProjection() {
     return new FeedEntries(readers, client, clock, timeout, false, true);
@@ -155,9 +155,8 @@ record FeedEntries(
   /**
    * Returns the entries of a query like {@link #of}, and cooperates with the {@link QueryObserver}
    * if the stream has one. In that case the stream is the source of a projection, and it also
-   * includes the deleted events that are retained for projections. If the store has discarded
-   * deleted events before the query could read them, the query reports this <em>gap</em> to the
-   * observer.
+   * includes the deleted events that are retained for projections. If the query detects a
+   * <em>gap</em>, it reports the gap to the observer; see {@link QueryObserver#reachesGap}.
    *
    * @param start the offset after which the query's results begin, which is reported with a gap. It
    *     can be higher than {@code query.after()}, because a query that starts from a time may read

@@ -57,10 +57,10 @@ public interface QueryObserver extends Attributes.Attribute {
    * result is available.
    *
    * <p>If a whole entity was removed (for example with the command {@code delete-entity} or {@code
-   * erase}) at or before that offset, the query omits the entity's events, and does not call {@link
-   * #reachesGap} for the events that the removal has deleted. The store may physically remove
-   * deleted events in several steps, so a new projection could otherwise receive the entity's last
-   * events without its first ones.
+   * erase}) at or before that offset, the query omits the entity's events from before the removal,
+   * and does not call {@link #reachesGap} for the events that the removal has deleted. The store
+   * may physically remove deleted events in several steps, so a new projection could otherwise
+   * receive the entity's last events without its first ones.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 

@@ -60,8 +60,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Blocks until the stage completes, and returns its result. The wait is limited, because pending
-   * requests never complete if the actor system terminates. The limit is ten times the request
+   * Blocks until the stage completes, and returns its result. The wait is limited, because the
+   * stage may never complete if the actor system terminates. The limit is ten times the request
    * timeout, since the stage may consist of several requests. It uses a JDK timer, which does not
    * depend on the actor system.
    *

@@ -45,8 +45,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
 
   /**
    * True if the actor system uses Pekko's test plugins, and therefore opens no event store. A test
-   * may replace only the journal and leave this plugin configured. Its actors then find no snapshot
-   * and cannot save one, as if there were no snapshot store.
+   * may use the journal of the persistence test kit and leave this plugin configured. Its actors
+   * then find no snapshot and cannot save one, as if there were no snapshot store.
    */
   private final boolean hasNoStore = TestPlugins.areUsedBy(context().system());
 
@@ -139,7 +139,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    * Deletes the snapshot with the given sequence number. The timestamp is ignored, because there is
    * at most one snapshot for each sequence number.
    *
-   * <p>Pekko also calls this method after each failed save, to remove a partially written snapshot.
+   * <p>Pekko also calls this method after a failed save, to remove a partially written snapshot.
    * That call is ignored. A save is atomic here, so any snapshot with that sequence number is
    * complete. The entity may need it in order to recover, if its earlier events have been deleted.
    */

@@ -9,13 +9,13 @@ import java.util.function.LongSupplier;
  *
  * <p>A wall clock cannot measure a delay, because it can jump, and the monotonic clocks of two
  * peers cannot be compared. However, a peer always receives an entry after the leader has assigned
- * the entry's timestamp. This clock therefore shows the last entry timestamp in the log, plus the
- * monotonic time since the peer received that timestamp or read it from disk.
+ * the entry's timestamp. This clock therefore shows the last entry timestamp that the peer received
+ * or read from disk, plus the monotonic time that has passed since then.
  *
  * <p>For example, if a follower receives the timestamp 5000 ms and is elected 700 ms later, its
  * first entry has the timestamp 5700 ms. Such a change of leader thus loses only the transmission
  * delay of one message. Apart from rounding and clock drift, the difference between two timestamps
- * never exceeds the time that has actually passed.
+ * in the same log never exceeds the time that has actually passed.
  */
 public final class ElapsedClock {
   private static final long NANOS_PER_MILLI = 1_000_000;
