@@ -145,7 +145,7 @@ public sealed interface Rpc {
      * appends for its own purposes, such as a new leader's no-op (§8), a membership change, or an
      * entry that {@linkplain #firedTimer fires a timer}. It is also empty for a command that a
      * client sent in a session (Ongaro's thesis, §6.3), because such a command is stored in a
-     * different kind of entry, which the test kit does not decode.
+     * different kind of entry.
      */
     public Optional<Command<?>> command() {
       return command;

@@ -21,8 +21,9 @@ import org.apache.pekko.annotation.InternalApi;
  * <p>The watchdog does not measure wall-clock time, because a thread with a low priority may not be
  * scheduled for minutes. Instead, it adds up the processor time that the thread uses and the time
  * during which the thread is blocked. When that sum reaches the limit without any progress, the
- * watchdog interrupts the thread, and {@link #run} throws a {@link Hang}. Java cannot stop a thread
- * that ignores interrupts, so in that case the watchdog prints the failure and halts the JVM.
+ * watchdog interrupts the thread, and {@link #run} throws a {@link Hang}. Java cannot safely stop a
+ * thread that ignores interrupts, so in that case the watchdog prints the failure and halts the
+ * JVM.
  *
  * <p>The simulation runs on the caller's thread rather than on a new thread that could be abandoned
  * if it hangs. The numbers that {@code ThreadLocalRandom} produces depend on the id of the thread,

@@ -30,7 +30,7 @@ public sealed interface Verdict {
    * @param key the key whose operations are not linearizable (see {@link Linearizability#perKey})
    * @param firstUnexplained the first operation, in the order of returns, whose result cannot be
    *     explained. Some order explains the results of all operations that returned earlier, but no
-   *     order explains this result as well
+   *     order explains this result as well without contradicting another recorded result
    * @param explanation a readable description of the order of operations that explains the longest
    *     part of the history, and of the operations that could come next
    * @param steps the number of search steps for all keys that were checked
@@ -48,7 +48,7 @@ public sealed interface Verdict {
    * {@link Linearizability#perKey} or a higher {@link Linearizability#maxSteps} may lead to a
    * decision.
    *
-   * @param key the first key whose search reached the limit
+   * @param key the first key whose search reached the limit without a decision
    * @param firstUnexplained the first operation, in the order of returns, whose result the search
    *     had not explained when it stopped
    * @param explanation a readable description of the order of operations with which the search has

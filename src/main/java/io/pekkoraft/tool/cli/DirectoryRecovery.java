@@ -125,8 +125,8 @@ final class DirectoryRecovery {
    * {@code data} before it runs {@link QuorumRecoveryOption#change()}, which edits the files,
    * because {@code data} holds the lock of the directory.
    *
-   * @param output the command on whose output {@code report} is printed if damage prevents the
-   *     recovery
+   * @param output the command on whose output {@code report} is printed if the report lists damage
+   *     that the selected recovery does not allow
    * @throws CommandException if the selected recovery is not possible for this directory
    */
   QuorumRecoveryOption plan(ReadOnlyDataDir data, Report report, CliCommand output) {
@@ -294,8 +294,8 @@ final class DirectoryRecovery {
   /**
    * Creates a plan with the given rows, one for each affected peer, and an empty id. A running
    * cluster uses the id of a plan to detect that the plan has become outdated before the operator
-   * confirmed it. This plan needs no id, because the data directory stays locked while the operator
-   * reviews the plan.
+   * confirmed it. This plan is not sent to a cluster, and relies on the lock of {@link
+   * ReadOnlyDataDir} instead.
    */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
     return new RecoveryPlan("", List.of(), rows.toList());

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
  * The {@code ctl export} command, which writes the content of the event store (this library's
  * replicated storage for Pekko Persistence) as JSON Lines. The command downloads a backup of the
  * event store into a temporary directory, opens the databases there, and writes their content. The
- * nodes only send files, as they do for any backup.
+ * nodes send the files as they do for any backup.
  */
 @Command(
     name = "export",

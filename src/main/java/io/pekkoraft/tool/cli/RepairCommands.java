@@ -71,8 +71,8 @@ final class RepairCommands {
 
     /**
      * Prints the preview, asks for confirmation, applies the changes, and prints the result. With
-     * {@code --json}, a single report is printed: the result if the changes were applied, and
-     * otherwise the preview.
+     * {@code --json}, at most one report is printed: the preview if no change is planned or the
+     * user does not confirm, and otherwise the result.
      *
      * @return the exit code, which indicates a failure if any change was rejected because it needs
      *     {@code --force}, or was skipped, for example because its entity has been written since

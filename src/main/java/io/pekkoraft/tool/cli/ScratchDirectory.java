@@ -24,9 +24,9 @@ import picocli.CommandLine.Option;
  *
  * <p>The cluster erases deleted data from the files of its nodes, but cannot erase it from this
  * temporary copy. The directory is therefore readable only by the user, and is deleted when the
- * command completes, fails or is interrupted. If the process is killed, the directory is left
- * behind. Once the directory is old enough to count as abandoned, a later command deletes it,
- * provided that the same user runs that command with the same parent directory.
+ * command completes, fails or is interrupted. If the process is killed with SIGKILL, the directory
+ * is left behind. Once the directory is old enough to count as abandoned, a later command deletes
+ * it, provided that the same user runs that command with the same parent directory.
  */
 final class ScratchDirectory {
   static final String PREFIX = "pekko-raft-scratch-";

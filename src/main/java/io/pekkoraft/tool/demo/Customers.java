@@ -12,8 +12,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Generates load for the ticket office demo, by simulating customers who buy up to 20 random seats
- * per second.
+ * Generates load for the ticket office demo, by simulating 20 customers per second, each of whom
+ * tries to buy a random seat.
  *
  * <p>If a customer chooses a seat that another simulated customer has bought, the earlier sale is
  * cancelled and the customer chooses again, so the shows stay about half full. Simulated customers

@@ -20,9 +20,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * demo sells the seats of shows, with one sharded entity for each show. A {@link FailoverTimeline}
  * records the recovery from the most recent kill, and the demo's web page displays that timeline.
  *
- * <p>When all shows sell seats again, the monitor runs an audit: it checks that the journal
- * contains the confirmed sales that the {@link SalesLedger} has recorded. This class is
- * thread-safe.
+ * <p>When the cluster has recovered, the monitor runs an audit: it checks that the journal contains
+ * the confirmed sales that the {@link SalesLedger} holds. This class is thread-safe.
  */
 final class FailoverMonitor {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -36,7 +35,8 @@ final class FailoverMonitor {
    * Everything that the demo's web page shows about the cluster.
    *
    * @param at the time of this state, in milliseconds since 1970
-   * @param confirmed the number of confirmed sales since the demo started
+   * @param confirmed the number of sales that the {@link SalesLedger} has recorded since the demo
+   *     started
    * @param failover the recovery from the most recent kill, or empty if no node has been killed yet
    */
   record State(

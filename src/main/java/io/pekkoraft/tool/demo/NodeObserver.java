@@ -49,7 +49,7 @@ final class NodeObserver {
   /**
    * A period during which the node had one role. The period lasts until the next period starts.
    *
-   * @param from the time at which the node assumed the role, in milliseconds since 1970
+   * @param from the time at which the period started, in milliseconds since 1970
    * @param role the name of a {@link RaftStatus.Role}, or {@code DOWN}
    */
   record RolePeriod(long from, String role, long term) {}

@@ -56,8 +56,8 @@ public final class TicketOfficeDemo {
 
   /**
    * Starts the demo, and returns when the demo accepts requests. The demo runs until {@link #stop}
-   * is called or the process exits. If the startup fails, everything that was already started is
-   * stopped.
+   * is called or the process exits. If the nodes fail to start or the HTTP server cannot listen,
+   * the server's actor system and the running nodes are terminated.
    */
   public static TicketOfficeDemo start(Config config) {
     return new TicketOfficeDemo(config);

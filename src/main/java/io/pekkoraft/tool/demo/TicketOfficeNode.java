@@ -144,7 +144,7 @@ final class TicketOfficeNode {
   /**
    * Returns true if this node is up and no longer sees the given address as a cluster member. The
    * method checks this node's own membership too, because a node that has been downed sees no
-   * members at all.
+   * members at all once it has shut down.
    */
   boolean isInClusterWithout(UniqueAddress address) {
     return !hasMember(address)

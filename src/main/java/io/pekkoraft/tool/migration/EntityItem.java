@@ -15,11 +15,11 @@ import java.util.Set;
  *
  * <p>A migration copies data between another journal and the event store (this library's replicated
  * storage for Pekko Persistence). Every source of a migration converts its rows to these items, so
- * the code that checks and writes the data exists only once. Payloads remain serialized.
+ * the sources share the code that writes the data. Payloads remain serialized.
  *
- * <p>When all items of an id are read in one stream, as by {@link RaftStorage#read}, they have this
- * order: the {@link Deletion} that records up to which sequence number events were deleted, the
- * events from oldest to newest, the snapshots from newest to oldest, and the durable state.
+ * <p>{@link RaftStorage#read} returns the items of an id in this order: the {@link Deletion} that
+ * records up to which sequence number events were deleted, the events from oldest to newest, the
+ * snapshots from newest to oldest, and the durable state.
  */
 public sealed interface EntityItem {
   /** Returns a description of the item for use in messages, such as "event 7". */

@@ -19,14 +19,14 @@ import java.util.stream.Stream;
  *
  * <p>Planning has two steps. The first step compares the {@link Fingerprint}s (compact summaries of
  * each id's rows) of both sides to find the ids that differ. For these ids, the second step reads
- * only the source's new rows, which follow the rows already copied. If the fingerprint of the new
- * rows plus the target's fingerprint equals the source's fingerprint, the rows already copied are
- * still valid.
+ * the source's new rows, which follow the rows already copied. If the fingerprint of the new rows
+ * plus the target's fingerprint equals the source's fingerprint, the rows already copied are still
+ * valid.
  *
  * <pre>
  * change in the source since the last run   the run removes    and then copies
  * no change                                 nothing            nothing
- * a new id, or more events or snapshots     nothing            the new rows
+ * a new id, or later events or snapshots    nothing            the new rows
  * a snapshot was changed or deleted         the snapshots      all snapshots, and new events
  * an event was changed or deleted           the whole id       the whole id
  * the durable state has changed             the whole id       the whole id

@@ -28,8 +28,8 @@ import org.apache.pekko.Done;
  * <ol>
  *   <li>{@link #plan} finds the ids that differ, and validates their rows. See {@link ImportPlan}.
  *   <li>{@link #copy} marks the target as an unfinished import, which prevents the application from
- *       starting on it. It removes the ids whose copied rows have changed in the source, and then
- *       copies the missing rows.
+ *       starting on it. It removes the outdated data that the plan has found, and then copies the
+ *       missing rows.
  *   <li>The final run calls {@link #finish} instead of {@code copy}. After copying, it verifies
  *       that neither side has been changed by another process during the run, and then removes the
  *       mark.
@@ -40,10 +40,10 @@ import org.apache.pekko.Done;
  * appends 3 events to {@code Cart|1}, removes {@code Cart|2} and copies its remaining 60 events,
  * and writes nothing for the other 999 998 ids.
  *
- * <p>Because a run may remove data, it accepts only a target to which no application has written.
- * The target must be empty, be marked as an unfinished import, or be unchanged since an import
- * finished. A run may be killed at any point. The next run then copies again the ids that the
- * killed run was going to change but had not finished.
+ * <p>A run may remove data, but must not remove data that an application has written. The target
+ * must therefore be empty, be marked as an unfinished import, or appear unchanged since an import
+ * finished (see {@link ImportLog}). A run may be killed at any point. The next run then copies
+ * again the ids that the killed run was going to change but had not finished.
  */
 public final class JournalImport implements AutoCloseable {
   /**

@@ -56,6 +56,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
    * Starts a node like {@link #start}, except that the node accepts a data directory with an
    * unfinished import (a partial copy of another journal), and joins only nodes that were started
    * by this method.
+   *
+   * @throws IllegalArgumentException if {@code pekko-raft.temporary-data-dir} is enabled
    */
   public static MigrationNode startForCopy(Config application) {
     var settings = settingsFor(application);

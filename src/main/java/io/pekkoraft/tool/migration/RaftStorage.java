@@ -184,8 +184,8 @@ public final class RaftStorage {
    * Returns true if the removal of the mark may have been the only write since {@link #lastOffsets}
    * returned {@code earlierOffsets}. An offset does not identify the persistence id that was
    * written, but it encodes that id's slice (one of Pekko's 1024 partitions of the ids). The result
-   * is therefore true if exactly one Raft group has a new last offset, and that offset has the
-   * slice of the id under which the mark is stored.
+   * is therefore true if the number of Raft groups is unchanged, exactly one group has a new last
+   * offset, and that offset has the slice of the id under which the mark is stored.
    */
   boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
     var now = lastOffsets();

@@ -66,8 +66,8 @@ public record RowRules(
   /**
    * Checks the size, the number and the offset of a row, and reports any violation to the findings.
    *
-   * @param previousOffset the offset of the previous row of the same persistence id in the same
-   *     part (events, snapshots or durable state), or 0 if there is no such offset
+   * @param previousOffset the offset of an earlier row of the same persistence id, which this row's
+   *     offset must not be lower than, or 0 to skip that comparison
    * @param offsetLimit the exclusive upper bound for the row's offset
    */
   public void check(Outline row, long previousOffset, long offsetLimit) {

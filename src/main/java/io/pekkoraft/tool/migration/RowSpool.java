@@ -21,9 +21,9 @@ import java.util.function.BiConsumer;
  *
  * <p>{@link #scan} writes each row to a table on disk that is sorted by persistence id, part
  * (events, snapshots or durable state) and sequence number. A single pass over this table then sees
- * each row next to its neighbors, which is enough to check the {@link RowRules} and to compute the
- * {@link Fingerprint}s. A fingerprint summarizes the rows of one persistence id, so that a repeated
- * import can tell whether they have changed since its previous run.
+ * each row next to its neighbors, checks the {@link RowRules}, and computes the {@link
+ * Fingerprint}s. A fingerprint summarizes the rows of one persistence id, so that a repeated import
+ * can tell whether they have changed since its previous run.
  *
  * <p>The import then copies the rows with {@link #read}, which uses the same table, so it stores
  * exactly the rows that were checked. The cost is disk space for a second copy of the data.

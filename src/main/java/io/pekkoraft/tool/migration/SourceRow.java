@@ -12,9 +12,9 @@ package io.pekkoraft.tool.migration;
  *     that of the deleted event cannot be reused. If the deletion is between two events, it is only
  *     a gap in the sequence numbers
  * @param offset the row's position in queries, starting at 1, or 0 if the row carries no offset. A
- *     snapshot usually carries none, and {@link RaftStorage#read} provides offsets only for events.
- *     Within a namespace, no two events or deletions may have the same position, and neither may
- *     two durable states. The offsets of an id's events must ascend, unless the operator has
- *     accepted unordered offsets (see {@link RowRules})
+ *     snapshot has no position in queries, so its offset is not copied. {@link RaftStorage#read}
+ *     provides offsets only for events. Within a namespace, no two events or deletions may have the
+ *     same position, and neither may two durable states. The offsets of an id's events must ascend,
+ *     unless the operator has accepted unordered offsets (see {@link RowRules})
  */
 public record SourceRow(String id, EntityItem item, long offset) {}

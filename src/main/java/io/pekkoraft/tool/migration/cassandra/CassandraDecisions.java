@@ -25,7 +25,7 @@ public record CassandraDecisions(
 
   /**
    * Determines which events are kept if two writers have persisted events for the same entity
-   * concurrently. {@code STOP} makes no choice, so such events prevent the migration.
+   * concurrently. {@code STOP} makes no choice, so events that need one prevent the migration.
    */
   public enum Duplicates {
     STOP,

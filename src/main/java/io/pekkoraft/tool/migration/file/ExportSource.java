@@ -28,8 +28,8 @@ import java.util.function.Consumer;
  * deleted or a restore from a backup has discarded them.
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
- * would never see the edits before that offset. A file with edited events or durable states is
- * therefore imported without its projections.
+ * would never see the edits before that offset. If the import detects that events or durable states
+ * were edited, it therefore omits the projections of the file.
  *
  * <p>The import writes the records of {@code MissingHistory} first, then the entities, and finally
  * the projections.

@@ -206,7 +206,7 @@ final class MissingHistory {
 
   /**
    * Writes the records of one slice, in as many requests as necessary. Deletion marks and long
-   * lists of gaps are sent first, in separate requests. Most slices have neither, and need only the
+   * lists of gaps are sent first, in separate requests. A slice that has neither needs only the
    * last request. The method does not wait for the response to that request, so that the requests
    * of different slices can share Raft commits.
    */

@@ -43,7 +43,7 @@ public final class ReadablePayload {
 
   /**
    * The limits for parsing a payload. The nesting depth is restricted because jq 1.6 rejects a
-   * whole file if the objects in one line are nested 128 levels deep.
+   * whole file if the objects in one line are nested more than 128 levels deep.
    */
   private static final StreamReadConstraints LIMITS =
       StreamReadConstraints.builder().maxStringLength(MAX_BYTES).maxNestingDepth(100).build();
@@ -99,8 +99,8 @@ public final class ReadablePayload {
         return Optional.empty();
       }
     }
-    // Encode and decode the text, so that an unpaired surrogate becomes a question mark, as it
-    // would in the export file.
+    // Encode and decode the text, so that an unpaired surrogate becomes a question mark. The export
+    // file is written in UTF-8, which cannot represent an unpaired surrogate.
     return Optional.of(new String(text.toString().getBytes(UTF_8), UTF_8));
   }
 }

@@ -28,7 +28,7 @@ import org.postgresql.PGConnection;
 /**
  * Runs the SQL statements of a migration from or to the tables of pekko-persistence-jdbc, on
  * PostgreSQL, MySQL or MariaDB. Idle connections are reused, and a new connection is opened when
- * all are busy, so there are as many connections as concurrent callers. This class is thread-safe.
+ * all are busy. This class is thread-safe.
  */
 public final class JdbcDatabase implements AutoCloseable {
   /**

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * were mistaken for an unused table, its data would be lost silently. If a table that the operator
  * has not specified is missing or empty, this class therefore looks for other tables with the
  * typical columns. If it finds a table that may hold the data, the source is rejected until the
- * operator says which table the application uses.
+ * operator says which table the application uses. A legacy journal table named {@code journal} is
+ * accepted without this search, even if it is empty.
  */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";

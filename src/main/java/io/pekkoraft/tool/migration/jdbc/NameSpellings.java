@@ -50,8 +50,8 @@ record NameSpellings(JdbcDatabase database, List<String> tables, String column, 
   }
 
   /**
-   * Returns the names that are stored with more than one spelling. The queries search both within
-   * each table and between the tables, because the tables may have different collations.
+   * Returns the names that are stored with more than one spelling. The tables may have different
+   * collations, so separate queries search within each table and between the tables.
    */
   private Stream<String> ambiguousNames() {
     var within = "SELECT %1$s FROM %2$s GROUP BY 1 HAVING min(hex(%1$s)) <> max(hex(%1$s))";

@@ -12,8 +12,8 @@ import java.util.stream.LongStream;
  * cannot be copied, because pekko-persistence-jdbc assumes that each unused number belongs to an
  * open transaction, and iterates over these numbers. Only the offsets below {@link #MAX_COUNTED}
  * are kept, which were normally imported from JDBC tables. All other offsets are replaced with the
- * consecutive numbers that follow. For example, if the original tables ended at offset 1200, the
- * first later event receives 1201.
+ * consecutive numbers that follow. For example, if the highest kept offset is 1200, the lowest
+ * replaced offset becomes 1201.
  *
  * <p>Events and durable states share one numbering, so an offset can be translated without knowing
  * from which query it came.
@@ -54,8 +54,8 @@ record OffsetRenumbering(long base, long[] replaced) {
 
   /**
    * Returns the offset in the JDBC tables that corresponds to an offset of the event store. If an
-   * offset must be replaced but belongs to no stored event or state, the result is the new offset
-   * of the last event or state before it.
+   * offset must be replaced but belongs to no stored event or state, the result is the new number
+   * of the nearest lower offset in {@code replaced}, or {@code base} if there is none.
    */
   long translate(long offset) {
     var index = Arrays.binarySearch(replaced, offset);
