@@ -25,11 +25,11 @@ import java.util.stream.Stream;
  * were mistaken for an unused table, its data would be lost silently. If a table that the operator
  * has not specified is missing or empty, this class therefore looks for other tables with the
  * typical columns. If it finds a table that may hold the data, the source is rejected until the
- * operator says which table the application uses. A legacy journal table named {@code journal} is
- * accepted without this search, even if it is empty.
+ * operator says which table the application uses.
  */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";
+  private static final String[] JOURNAL_COLUMNS = {"persistence_id", "ordering"};
   private static final int FETCH_IDS = 1000;
   private static final String LOGICALLY_DELETED =
       "These ids have events that are only marked as deleted. The queries of Akka's plugin before"
@@ -64,9 +64,12 @@ public final class JdbcTables {
           database.columns(JOURNAL).isEmpty(),
           "The database has the current and the legacy schema. Say which the application uses:"
               + " --table event_journal=event_journal or --table event_journal=journal.");
+      if (!hasRows("journal")) {
+        requireNoRenamedTable(JOURNAL, "journal", JOURNAL_COLUMNS);
+      }
       names.put(JOURNAL, "journal");
     }
-    find(JOURNAL, "persistence_id", "ordering")
+    find(JOURNAL, JOURNAL_COLUMNS)
         .ifPresent(name -> add(Part.EVENTS, name, JdbcRows.EVENT, JdbcRows.LEGACY_EVENT));
     find("snapshot", "sequence_number", "created")
         .ifPresent(name -> add(Part.SNAPSHOTS, name, JdbcRows.SNAPSHOT, JdbcRows.LEGACY_SNAPSHOT));
@@ -100,7 +103,7 @@ public final class JdbcTables {
       return Optional.empty();
     } else if (!database.columns(name).isEmpty()) {
       if (!names.containsKey(defaultName) && !hasRows(name)) {
-        requireNoRenamedTable(name, typicalColumns);
+        requireNoRenamedTable(defaultName, name, typicalColumns);
       }
       return Optional.of(name);
     }
@@ -123,8 +126,11 @@ public final class JdbcTables {
    * Fails if it finds another table that has the typical columns and contains rows. This check is
    * needed because the plugin's schema script may have left an empty table with the default name
    * next to the table that the application uses.
+   *
+   * @param defaultName the name by which the option {@code --table} refers to the table
    */
-  private void requireNoRenamedTable(String defaultName, String... typicalColumns) {
+  private void requireNoRenamedTable(
+      String defaultName, String emptyTable, String... typicalColumns) {
     var filled =
         tablesWith(typicalColumns).stream()
             .map(table -> table.substring(table.indexOf('.') + 1))
@@ -137,10 +143,11 @@ public final class JdbcTables {
         filled.isEmpty(),
         String.format(
             Locale.ROOT,
-            "The table %1$s is empty, but %2$s may have its data. Say which the application uses,"
-                + " with --table %1$s=NAME.",
-            defaultName,
-            filled));
+            "The table %s is empty, but %s may have its data. Say which the application uses,"
+                + " with --table %s=NAME.",
+            emptyTable,
+            filled,
+            defaultName));
   }
 
   private Set<String> tablesWith(String... columns) {

@@ -221,6 +221,32 @@ class JdbcSourcesTest {
   }
 
   @Test
+  @DisplayName("an empty legacy table with the default name does not hide a renamed journal")
+  void emptyLegacyJournal() throws Exception {
+    for (var server : List.of(mariaDb, postgres)) {
+      server.jdbcPlugins(/* isLegacy= */ true);
+      try (var database = new JdbcDatabase(server.url(), getClass().getClassLoader())) {
+        server.execute(
+            """
+            INSERT INTO journal (persistence_id, sequence_number, deleted, message)
+            VALUES ('a', 1, false, '');
+            CREATE TABLE shop_journal AS SELECT * FROM journal;
+            DELETE FROM journal
+            """);
+
+        assertThatThrownBy(() -> new JdbcTables(database, Map.of(), /* dropsDeleted= */ false))
+            .hasMessageContainingAll(
+                "journal is empty, but [shop_journal] may", "--table event_journal=NAME");
+        var named = Map.of("event_journal", "journal");
+        assertThat(new JdbcTables(database, named, /* dropsDeleted= */ false).parts())
+            .containsValue("journal");
+      } finally {
+        server.execute("DROP TABLE IF EXISTS shop_journal");
+      }
+    }
+  }
+
+  @Test
   @DisplayName("two schemas, an unknown separator and a foreign blob stop the copy")
   void legacyObstacles() throws Exception {
     var old = startOld(postgres, /* isLegacy= */ true);
