@@ -73,8 +73,9 @@ public interface SnapshotFormat<State> {
 
   /**
    * Releases the resources of {@code frozen}, which {@link #freeze} has returned. The peer calls
-   * this method when it no longer needs the frozen state, whether or not the state was written. The
-   * default implementation does nothing.
+   * this method when it no longer needs the frozen state, whether or not the state was written. If
+   * the peer stops before it has begun to use the frozen state, it may omit the call. The default
+   * implementation does nothing.
    */
   default void release(State frozen) {}
 

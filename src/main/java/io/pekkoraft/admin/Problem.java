@@ -108,7 +108,7 @@ public record Problem(
      * recorded.
      */
     INCARNATION_MISMATCH(Severity.ERROR, Check.READY),
-    /** The peer has lost data, and its group has not repaired the loss yet. */
+    /** The peer has lost data or may have lost data, and its group has not repaired it yet. */
     DATA_LOST(Severity.ERROR, Check.READY),
     /** The peer was removed from the group, or has not been added yet. */
     NOT_A_MEMBER(Severity.ERROR, Check.READY),

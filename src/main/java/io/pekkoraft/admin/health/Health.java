@@ -26,9 +26,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 /**
  * Runs the startup, readiness and liveness checks of a node, which correspond to the probes of
  * Kubernetes. The checks ask the peers (Raft group members) on this node for their {@link Problem
- * problems}, and wait at most 900 ms for the replies. The startup and readiness checks also
- * evaluate the conditions that the library or the application has added with {@link #require}. This
- * class is thread-safe.
+ * problems}, and wait at most 900 ms for the replies. The library and the application can add
+ * further conditions to the startup and readiness checks with {@link #require}. This class is
+ * thread-safe.
  *
  * <pre>{@code
  * var cold = Problem.notStarted("The cache is cold.");

@@ -45,8 +45,8 @@ import java.util.stream.Collectors;
  * <p>The handler of a view holds no locks. Its commit succeeds only if the offsets, rows and key
  * ranges that it has read are unchanged. For example, if two instances read the same counter row
  * and both increment it, the second commit fails with {@code CONFLICT}, and that instance has to
- * read the row again. The view is therefore the same as if the handlers had run one after the other
- * and had processed each event once.
+ * read the row again. The view is therefore the same as if the handlers had run one after the
+ * other, and concurrent commits never apply an event twice.
  *
  * <p>This class also applies a <em>backfill</em>, which adds the existing rows to a new secondary
  * index. In this file, a <em>run</em> is one execution of a projection instance, from its start

@@ -50,7 +50,10 @@ public final class ReadOnlyWal implements AutoCloseable {
     /** Called for each event, in the order of the sequence numbers. */
     void event(Event event);
 
-    /** Called with a description of each corrupt event and of each range of lost events. */
+    /**
+     * Called with a description of each corrupt event, range of lost events or I/O error that the
+     * read detects. For the loss of an id's last events, see {@link ReadOnlyWal#lostEnd}.
+     */
     void damage(String reason);
   }
 
