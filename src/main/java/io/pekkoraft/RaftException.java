@@ -102,7 +102,8 @@ public abstract sealed class RaftException extends RuntimeException {
       FAILED,
       /**
        * A peer does not respond or cannot serve the request yet, for example because it has only
-       * just been elected leader. Retry shortly.
+       * just been elected leader. Retry shortly, unless the message names a cause that you must
+       * correct first, such as a full disk.
        */
       NOT_READY,
       /**

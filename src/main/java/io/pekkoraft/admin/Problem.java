@@ -136,7 +136,10 @@ public record Problem(
      * normally names the affected class and property.
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
-    /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
+    /**
+     * The free space on the peer's disk has fallen below {@code
+     * pekko-raft.event-store.min-free-space}.
+     */
     DISK_FULL(Severity.WARNING),
     /**
      * The peer has not caught up with its group, and its disk is full. The leader normally sends no
@@ -287,8 +290,8 @@ public record Problem(
      */
     SCRUB_LATE(Severity.WARNING),
     /**
-     * The archive (the continuous backup) is not advancing, has a warning, or has failed its
-     * restore drill (a test restore).
+     * The archive (the continuous backup) has an upload or a check that fails, has a warning, or
+     * has failed its restore drill (a test restore).
      */
     ARCHIVE(Severity.WARNING),
 

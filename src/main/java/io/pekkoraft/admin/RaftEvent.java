@@ -148,7 +148,10 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     /** Why leadership is transferred. */
     public enum Cause {
-      /** An operator or the application requested the transfer. */
+      /**
+       * The transfer was requested through {@code RaftAdmin}: by an operator, by the application,
+       * or by the library when it balances the leaders or moves a replica.
+       */
       REQUESTED,
       /** The leader is about to be stopped. */
       STOPPING,
@@ -260,7 +263,7 @@ public sealed interface RaftEvent {
 
   /**
    * The peer has ignored messages from a different group. The event is published at most once a
-   * minute for each sender.
+   * minute for each sender, unless the id of the sender's group changes.
    *
    * @param senderGroup the id of the sender's group
    * @param ownGroup the id of this peer's group
@@ -596,7 +599,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The entry that {@link ApplyFailed} reported has been applied or skipped.
+   * The entry that {@link ApplyFailed} reported has been applied or skipped, or the peer has
+   * installed a snapshot that includes the entry.
    *
    * @param duration the time since the peer first failed to apply the entry
    */

@@ -85,7 +85,8 @@ public interface RaftStatus {
   LogIndex catchUpTarget();
 
   /**
-   * The id of the peer's group, or {@link GroupId#NONE} if the peer does not belong to a group yet.
+   * The id of the peer's group, or {@link GroupId#NONE} if the peer does not belong to a group yet
+   * or is still {@linkplain Role#RECOVERING recovering}.
    */
   GroupId groupId();
 
@@ -188,7 +189,11 @@ public interface RaftStatus {
 
   /** The role of a peer. */
   enum Role {
-    /** The peer is reading its stored Raft state, and does not take part in the group yet. */
+    /**
+     * The peer is reading its stored Raft state, and does not take part in the group yet. In this
+     * role, the status contains placeholders for the stored state, such as term 0, no vote and an
+     * empty log.
+     */
     RECOVERING,
     /**
      * The peer does not belong to a group yet. It is bootstrapping a group with the other founding

@@ -151,7 +151,9 @@ public final class RaftAdmin {
 
   /**
    * Returns the known peers of the group. These are the peers that the application passed to {@link
-   * RaftGroup}, and any other peers that this actor system has learned of.
+   * RaftGroup}, and any other peers that this actor system has learned of. For a group that {@code
+   * ClusterRaft} runs, the set is empty while the group cannot receive requests, for example before
+   * the cluster has formed.
    */
   public SortedSet<PeerId> peers() {
     return PeerId.sorted(peers.all());

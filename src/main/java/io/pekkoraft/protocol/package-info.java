@@ -1,7 +1,7 @@
 /**
  * The messages that a peer (a member of a Raft group) and a Raft client accept. They are intended
  * for actors and test probes that communicate with these actors directly. The package {@code
- * io.pekkoraft.javadsl} offers the same requests as methods.
+ * io.pekkoraft.javadsl} offers methods for most of these requests.
  */
 @ApiMayChange
 @NullMarked

@@ -406,7 +406,8 @@ public final class Chaos {
   }
 
   /**
-   * Makes a peer's monotonic clock drift by up to 5%, and its wall clock jump by up to an hour.
+   * Makes a peer's monotonic clock drift by up to 5%, and makes its wall clock wrong by up to an
+   * hour.
    *
    * @param direction a value from 0 (the monotonic clock is slow and the wall clock is behind) to 1
    *     (the monotonic clock is fast and the wall clock is ahead)

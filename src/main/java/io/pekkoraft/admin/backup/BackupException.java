@@ -22,7 +22,10 @@ public final class BackupException extends RuntimeException {
      * match the backup, or because the backup has a newer format.
      */
     REFUSED,
-    /** A node, a Raft group or a disk has failed. Another attempt may succeed. */
+    /**
+     * The operation has failed, for example because of a fault of a node, a disk or the network.
+     * Another attempt may succeed.
+     */
     FAILED
   }
 

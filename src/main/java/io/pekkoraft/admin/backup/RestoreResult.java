@@ -32,6 +32,8 @@ public interface RestoreResult {
 
   /**
    * True if the nodes must run on Pekko Cluster, and false if they must run without Pekko Cluster.
+   * If the backed-up node ran only Raft groups that the application spawns itself, the result is
+   * false, and the nodes may run either way.
    */
   boolean cluster();
 

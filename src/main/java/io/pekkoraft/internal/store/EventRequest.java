@@ -173,7 +173,7 @@ public sealed interface EventRequest<R> {
   sealed interface Fenced<R> extends EntityRequest<R> {
     /**
      * The value of {@link #repairedAt} that disables the check for repairs. It is used by a sender
-     * that has not read the entity.
+     * that does not know the offset of the entity's last repair.
      */
     long UNFENCED = Long.MAX_VALUE;
 

@@ -134,7 +134,7 @@ public interface RequestHandler<T> {
 
   /**
    * A visitor with one method for each kind of {@link WriterRead}, which the group's writer (the
-   * actor that serves requests on the leader's node) answers from its memory.
+   * actor that serves requests on the leader's node) answers mainly from its memory.
    */
   interface OfWriterRead {
     GroupProgress watch(Watch request);

@@ -63,7 +63,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
    * Connects a browser page, which receives its updates through {@code queue}.
    *
    * @param lastEventId the id of the last event that the page received before it reconnected, or
-   *     empty for a new page
+   *     empty if that id is unknown, as it is for a new page
    */
   record ConnectPage(BoundedSourceQueue<List<ServerSentEvent>> queue, Optional<String> lastEventId)
       implements Message {}

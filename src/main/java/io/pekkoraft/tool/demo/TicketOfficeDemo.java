@@ -106,7 +106,7 @@ public final class TicketOfficeDemo {
 
   /**
    * Stops the HTTP server and the nodes. The returned stage completes when the server and all nodes
-   * have stopped.
+   * have stopped, or when the coordinated shutdown has timed out waiting for them.
    */
   public CompletionStage<Done> stop() {
     httpSystem.terminate();

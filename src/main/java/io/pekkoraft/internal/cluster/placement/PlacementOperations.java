@@ -307,8 +307,8 @@ public final class PlacementOperations {
   }
 
   /**
-   * Pauses or resumes the moving of replicas and leaders. Moves that have already started run to
-   * completion.
+   * Pauses or resumes the moving of replicas and leaders. Moves that have already started are not
+   * paused.
    */
   public CompletionStage<Done> setPaused(boolean isPaused) {
     return placementGroup

@@ -17,7 +17,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  * in the {@code Origin} header (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
-  /** The HTTP methods that do not change state (RFC 9110 §9.2.1). */
+  /**
+   * The HTTP methods that are allowed from any origin, because they do not change state (RFC 9110
+   * §9.2.1).
+   */
   private static final Set<HttpMethod> SAFE =
       Set.of(HttpMethods.GET, HttpMethods.HEAD, HttpMethods.OPTIONS);
 

@@ -155,7 +155,8 @@ final class DroppedEntries {
 
     /**
      * The offset up to which the store had entries at the time of the last search that started a
-     * trial. It prevents repeated trials for the same entries.
+     * trial. It prevents repeated trials for the same entries, and is reset to 0 if a trial fails
+     * because the store is unavailable.
      */
     private long searchedTo;
 

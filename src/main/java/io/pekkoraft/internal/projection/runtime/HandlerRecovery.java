@@ -33,8 +33,9 @@ final class HandlerRecovery<E> {
   private final int retries;
 
   /**
-   * One call of the handler. The stage completes with the handler's failure, or with empty if the
-   * call has succeeded.
+   * One attempt to process an envelope, possibly together with later envelopes. For a view, the
+   * attempt includes the commit. The stage completes with the failure to which the recovery
+   * strategy applies, or with empty if there is no such failure.
    */
   interface Attempt extends Supplier<CompletionStage<Optional<Throwable>>> {}
 

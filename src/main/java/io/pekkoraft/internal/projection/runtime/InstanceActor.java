@@ -282,8 +282,8 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * The phase after a directive has been detected. The run stores its offset and stops, and then
-   * the actor returns to {@link #starting} without a delay.
+   * The phase after a poll has detected a directive or a lost write. The run stores its offset and
+   * stops, and then the actor returns to {@link #starting} without a delay.
    */
   private Behavior<Message> restarting(ProjectionRun<O, E> run) {
     run.stop();

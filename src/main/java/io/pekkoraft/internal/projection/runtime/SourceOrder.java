@@ -128,8 +128,8 @@ final class SourceOrder {
   private @Nullable Object committing;
 
   /**
-   * Matches the offsets that no further commit may store. It matches nothing until a violation has
-   * occurred.
+   * Matches the offsets that no further commit may store, except that the offset in {@link
+   * #committing} may be stored again. It matches nothing until a violation has occurred.
    */
   private Predicate<Object> barred = offset -> false;
 

@@ -50,7 +50,7 @@ public final class StoreProjection<O, E>
   private static final Logger LOG = LoggerFactory.getLogger(StoreProjection.class);
 
   /**
-   * The maximum length of a projection's name and of its key. The offset tables of Pekko's own
+   * The maximum length of a projection's name and of its key. The SQL offset tables of Pekko's own
    * projection modules have the same limit.
    */
   private static final int MAX_NAME_LENGTH = 255;

@@ -420,7 +420,10 @@ public final class ProjectionRequests {
    */
   public enum Outcome {
     COMMITTED,
-    /** A row or a range of rows has changed since the transaction read it. */
+    /**
+     * A row or a range of rows has changed since the transaction read it, or an index that the
+     * transaction has read is no longer complete.
+     */
     CONFLICT,
     /** Another run holds a {@link Reservation}, which lets that run commit first. */
     BLOCKED,

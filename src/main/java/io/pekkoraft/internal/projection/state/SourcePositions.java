@@ -115,8 +115,8 @@ public final class SourcePositions {
   }
 
   /**
-   * Returns the tags and entity types that one build reads or is expected to read, each as a feed
-   * over all slices.
+   * Returns the sources, such as tags and entity types, that one build reads or is expected to
+   * read, each as a feed over all slices.
    */
   public static List<Feed> sourcesOf(ProjectionState state) {
     return sourcesOf(of(state));

@@ -38,8 +38,8 @@ import java.util.Optional;
 })
 public sealed interface WaitGoal {
   /**
-   * Returns the last offset that the view must process, or {@link SourceBacklog#NOW} if that offset
-   * is not known yet.
+   * Returns the last offset that the view must process. A {@link Current} goal returns {@link
+   * SourceBacklog#NOW} if that offset is not known yet.
    */
   long upTo();
 

@@ -60,7 +60,7 @@ final class LoadedRows {
 
   /**
    * Thrown if the store has rejected a query because the query's index does not contain all rows
-   * yet.
+   * yet, or has failed.
    */
   static final class IndexIncomplete extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -31,7 +31,7 @@ public final class LocalInstances implements Extension {
   /** The names of the projections that {@code ShardedProjection} runs in this actor system. */
   private final Set<String> shardedNames = ConcurrentHashMap.newKeySet();
 
-  /** The latest report of each instance, by the number of its {@link Listing}. */
+  /** The latest report of each actor of an instance, by the number of its {@link Listing}. */
   private final Map<Long, Report> reports = new ConcurrentSkipListMap<>();
 
   /**
@@ -73,8 +73,8 @@ public final class LocalInstances implements Extension {
   }
 
   /**
-   * The entry of one instance in the list of reports. The entry is not visible until the instance
-   * publishes a report.
+   * The entry of one actor of a projection instance in the list of reports. The entry is not
+   * visible until the actor publishes a report.
    */
   public final class Listing {
     private final long number = numbers.incrementAndGet();

@@ -62,8 +62,8 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   private Optional<ArchiveGeneration> attemptsIn = Optional.empty();
 
   /**
-   * The number of base backups that have been started in the generation {@link #attemptsIn}. Every
-   * attempt gets a new folder, even after a failure.
+   * The number of base backups whose upload has started in the generation {@link #attemptsIn}.
+   * Every upload gets a new folder, even after a failure.
    */
   private long attempts;
 

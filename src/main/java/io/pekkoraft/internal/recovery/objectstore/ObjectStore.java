@@ -54,7 +54,10 @@ public interface ObjectStore extends AutoCloseable {
   /** Returns the size of an object in bytes, or empty if the object does not exist. */
   OptionalLong size(String name);
 
-  /** Starts uploading a new object. The caller must choose a name that is not in use. */
+  /**
+   * Starts uploading an object. The caller should normally choose a name that is not in use,
+   * because S3-compatible servers differ in how they overwrite objects.
+   */
   Upload upload(String name);
 
   /**

@@ -54,7 +54,8 @@ final class StandbyReplay implements AutoCloseable {
 
   /**
    * The plan of an ordinary restore: the base backup from which it starts, and the number of bytes
-   * to read, from which its progress is computed. Empty for a standby that follows the archive.
+   * to read, from which its progress is computed. Empty for a standby that follows the archive, and
+   * for a restore that version 0.3.0 has planned.
    */
   private final Optional<RestoreSource.Route> route;
 

@@ -46,7 +46,10 @@ record StandbyReport(
   static final Duration SILENCE = Duration.ofMinutes(1);
 
   enum State {
-    /** The node is waiting for the archive's first base backup, or for the other nodes to start. */
+    /**
+     * The node has not started to load data, for example because it is waiting for the archive's
+     * first base backup or for the other nodes to start.
+     */
     WAITING,
     /** The node is loading a base backup and the archive segments that follow it. */
     LOADING,

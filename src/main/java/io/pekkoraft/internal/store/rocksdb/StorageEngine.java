@@ -69,7 +69,7 @@ public interface StorageEngine extends AutoCloseable {
 
   /**
    * Starts building a table with keys of {@link KeySpace#DATA}. The caller must close the table,
-   * whether or not it is ingested.
+   * unless {@link Table#ingest} has succeeded.
    */
   Table newTable();
 

@@ -329,7 +329,10 @@ public final class Keys {
     return new String(key, ID_START, key.length - ID_START - Long.BYTES, UTF_8);
   }
 
-  /** Returns the slice in a key. The key must be of a kind that contains a slice. */
+  /**
+   * Returns the slice in a key. The key must be of a kind that has a "slice" field in the tables of
+   * the class comment.
+   */
   public static int sliceOf(byte[] key) {
     var isByTopic = key[0] == SWEPT_EVENTS[0] || key[0] == REMOVAL_MARKS[0];
     return ByteBuffer.wrap(key).getShort(isByTopic ? key.length - Short.BYTES : 1);

@@ -13,11 +13,13 @@ import java.util.Collections;
 enum ComparisonResult {
   /**
    * This replica's data is confirmed: either a majority of the replicas votes for it, or all
-   * replicas have the same data.
+   * replicas have the same data. An empty replica also counts as confirmed unless another replica
+   * reports that it has data.
    */
   SOUND,
   /**
-   * Too few replicas have answered to confirm this replica's data, but no answer differs from it.
+   * The comparison has neither confirmed this replica's data nor found a differing digest, for
+   * example because too few replicas have answered.
    */
   UNKNOWN,
   /**

@@ -285,7 +285,7 @@ final class WriterSession {
 
   /**
    * Carries out the decision about a job. The decision results in a rejection, in an answer that
-   * changes nothing, or in a write.
+   * changes nothing, or in a write, unless the job has to wait before it can be completed.
    */
   private void execute(WriterRequest job, RequestDecision<?> decision) {
     var draft = sequencer.draft(job);

@@ -25,7 +25,7 @@ record OffsetRenumbering(long base, long[] replaced) {
   /**
    * The exclusive upper limit for offsets that are assumed to come from a database sequence, and
    * are therefore kept. A sequence does not reach this value in practice. Higher offsets are
-   * derived from a time, either by the event store or by an import from Cassandra.
+   * normally derived from a time, either by the event store or by an import from Cassandra.
    */
   private static final long MAX_COUNTED = 1L << 44;
 

@@ -50,7 +50,10 @@ public final class GroupClients {
     this.placementSettings = PeerSettings.create(DataDirectory.settingsOf(system));
   }
 
-  /** Returns the settings for the peers and clients of the given group. */
+  /**
+   * Returns the settings for the peers and clients of the given group. The peers of a machine group
+   * instead run with the settings that the application has passed to {@code ClusterRaft.init}.
+   */
   public PeerSettings settingsOf(String group) {
     if (group.equals(PlacementTable.GROUP)) {
       return placementSettings;

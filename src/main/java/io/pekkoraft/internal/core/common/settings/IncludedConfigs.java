@@ -14,8 +14,8 @@ import com.typesafe.config.Config;
  */
 public final class IncludedConfigs {
   /**
-   * The error message for any request that needs the replicated journal on a node for which {@link
-   * #isWithoutJournal} is true.
+   * The error message with which this library rejects a request that needs the replicated journal,
+   * on a node for which {@link #isWithoutJournal} is true.
    */
   public static final String NO_JOURNAL =
       "This cluster has no journal: its nodes include \"pekko-raft-cluster\", so it runs only"

@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * result of one read is called a <em>page</em>: a size-limited range of consecutive entries. {@link
  * Replicator} sends entries from a page in the same way as from the log in memory.
  *
- * <p>For each follower, at most one read is in progress and at most one page is kept in memory.
+ * <p>For each follower, this class waits for at most one read and keeps at most one page in memory.
  */
 final class JournalPages {
   private final PeerContext context;

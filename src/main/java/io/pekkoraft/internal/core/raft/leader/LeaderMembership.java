@@ -89,7 +89,7 @@ public final class LeaderMembership implements KnownPeers {
 
   /**
    * The leader's incarnation, and the incarnation in each follower's first reply to an {@code
-   * AppendEntries} of this leader.
+   * AppendEntries} since this leader last started or restarted replication to that follower.
    */
   private final SortedMap<PeerId, Incarnation> knownIncarnations = new TreeMap<>();
 

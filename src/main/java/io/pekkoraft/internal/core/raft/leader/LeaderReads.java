@@ -63,7 +63,7 @@ public final class LeaderReads {
   /** True if a follower's {@code ReadIndexRequest} is waiting for the next heartbeat round. */
   private boolean isFollowerWaiting;
 
-  /** The number of reads for which the previous heartbeat round was started. */
+  /** The number of reads in the last heartbeat round that was started for reads. */
   private int previousRoundReads;
 
   private sealed interface Waiting {}

@@ -358,10 +358,10 @@ public final class Replicator {
   }
 
   /**
-   * Lowers the follower's {@code nextIndex} to the last position at which the two logs could match,
-   * and tries again. The reply contains a hint: the last position in the follower's log that may
-   * match. The hint lets the leader go back by a whole term with each attempt, instead of by one
-   * entry (§5.3).
+   * Lowers the follower's {@code nextIndex} to just after the last position at which the two logs
+   * could match, and tries again. The reply contains a hint: the last position in the follower's
+   * log that may match. The hint lets the leader go back by a whole term with each attempt, instead
+   * of by one entry (§5.3).
    */
   public void retryFromEarlierIndex(AppendRejected reply) {
     var progress = followers.all().get(reply.from());

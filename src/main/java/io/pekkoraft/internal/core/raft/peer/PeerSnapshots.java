@@ -97,8 +97,8 @@ public final class PeerSnapshots {
   private Optional<String> whyNotTaken = Optional.empty();
 
   /**
-   * The position of the last snapshot from a leader that this peer could not receive or read, with
-   * the reason.
+   * The position of the last snapshot from a leader that this peer could not install, with the
+   * reason.
    */
   private Optional<NotInstalled> notInstalled = Optional.empty();
 

@@ -100,7 +100,8 @@ public interface DiskState {
 
   /**
    * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
-   * negative if the disk is nearly full.
+   * negative if the disk is nearly full, and {@code Long.MAX_VALUE} if the free space is not
+   * measured.
    */
   long spareBytes();
 

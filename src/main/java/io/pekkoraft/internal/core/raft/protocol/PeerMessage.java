@@ -27,7 +27,7 @@ import java.util.Optional;
 public sealed interface PeerMessage extends RaftMessage {
   PeerId from();
 
-  /** Returns the sender's current term (§5.1). */
+  /** Returns the sender's current term (§5.1), except in a {@link Formation} message. */
   Term term();
 
   /**

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A message that a peer receives from itself or from another actor on its node, such as a timer
+ * A message that a peer receives from itself or from another component on its node, such as a timer
  * tick or the result of a disk operation. These messages are not sent over the network.
  */
 public sealed interface SelfMessage extends RaftMessage

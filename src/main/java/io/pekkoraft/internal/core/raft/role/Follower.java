@@ -38,7 +38,7 @@ final class Follower extends Role {
   private Optional<PeerId> leader;
 
   /**
-   * The number of the last heartbeat round that this follower answered without waiting for its
+   * The number of the last heartbeat round that this follower acknowledged without waiting for its
    * disk.
    */
   private long answeredRound;

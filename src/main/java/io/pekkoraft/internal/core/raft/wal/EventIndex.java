@@ -36,7 +36,7 @@ final class EventIndex {
     /** The sequence number of the last event accepted for writing, which may not be on disk yet. */
     private long lastAccepted;
 
-    /** The sequence number of the last deleted event, or 0 if no event has been deleted. */
+    /** The sequence number in the latest deletion record, or 0 if there is no such record. */
     private long deletedThrough;
 
     /** The byte position of the deletion record that set {@link #deletedThrough}. */
@@ -190,8 +190,8 @@ final class EventIndex {
   }
 
   /**
-   * Returns the sequence number of the persistence id's last deleted event, or 0 if no event has
-   * been deleted.
+   * Returns the sequence number up to which the persistence id's events count as deleted, or 0 if
+   * the persistence id has no deletion record.
    */
   synchronized long deletedThrough(String persistenceId) {
     Events events = byId.get(persistenceId);

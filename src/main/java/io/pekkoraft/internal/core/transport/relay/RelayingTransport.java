@@ -29,7 +29,7 @@ public final class RelayingTransport implements NodeTransport {
   /** The route to each pinged node, keyed by the node's address string. */
   private final Map<String, NodeRoute> routes = new ConcurrentHashMap<>();
 
-  /** The operations that this transport needs from the node's failure detector. */
+  /** The operations that this transport needs from the node, mainly from its failure detector. */
   public interface Liveness {
     boolean isReachable(Address node);
 

@@ -62,7 +62,8 @@ public final class InboundRequests {
 
   /**
    * The maximum number of nodes whose requests are deduplicated. Beyond this number, the state of
-   * the least recently active node is evicted. The state of each node uses up to 16 KiB of memory.
+   * the least recently active node is evicted. The state of each node uses up to about 16 KiB of
+   * memory.
    */
   static final int MAX_NODES = 1000;
 

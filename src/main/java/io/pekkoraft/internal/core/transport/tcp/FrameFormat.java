@@ -35,8 +35,8 @@ final class FrameFormat {
   private static final int HEADER_BYTES = 8;
 
   /**
-   * The frame type of a bulk reply. Its content is the id of the request, followed by the raw data
-   * of the reply.
+   * The frame type of a bulk reply. Its content is the id of the request, followed by the content
+   * of the reply, which is a marker byte and the raw data.
    */
   private static final int BULK_REPLY = 104;
 

@@ -17,8 +17,8 @@ public final class LeaderLease {
   /**
    * Derives the duration of the lease from the promise that followers make to their leader.
    *
-   * @param promised the time after a message from the leader during which a follower neither votes
-   *     for another peer nor becomes a candidate, measured by the follower's clock
+   * @param promised the time after a message from the leader during which a follower normally
+   *     neither votes for another peer nor becomes a candidate, measured by the follower's clock
    * @param maxDrift the maximum clock drift, which is the fraction by which a clock may run faster
    *     or slower than real time. For example, 0.1 means 10 %
    */

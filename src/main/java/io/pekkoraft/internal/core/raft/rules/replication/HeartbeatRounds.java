@@ -154,8 +154,8 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Returns the newest round to which {@code follower} has replied, or 0 if the follower has not
-   * replied yet.
+   * Returns the newest round to which {@code follower} has replied, or 0 if no reply of that
+   * follower is recorded.
    */
   public long answeredBy(PeerId follower) {
     return answered.getOrDefault(follower, 0L);

@@ -6,10 +6,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Limits the number and the total size of the messages that a leader has sent to one follower and
- * that the follower has not acknowledged yet. Without this limit, a leader that sends entries
- * without waiting for replies could flood a slow follower. Each {@link Progress} has one window.
- * The equivalent in etcd is {@code Inflights}.
+ * Limits the number and the total size of the unacknowledged messages with entries that a leader
+ * has sent to one follower in the state {@code REPLICATE}. Without this limit, a leader that sends
+ * entries without waiting for replies could flood a slow follower. Each {@link Progress} has one
+ * window. The equivalent in etcd is {@code Inflights}.
  */
 final class InflightWindow {
   private final int maxMessages;

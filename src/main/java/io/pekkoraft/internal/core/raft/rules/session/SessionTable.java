@@ -331,7 +331,8 @@ public final class SessionTable {
      */
     public enum Kind {
       /**
-       * The command is new. The caller must apply it and then call {@link SessionTable#applied}.
+       * The command is new. The caller must apply it and then call {@link SessionTable#applied}, or
+       * call {@link SessionTable#notApplied} if the command cannot be applied.
        */
       APPLY,
       /**

@@ -80,7 +80,10 @@ public final class SnapshotSender {
     return meta;
   }
 
-  /** Returns true if the follower has reported that it has installed the snapshot. */
+  /**
+   * Returns true if the follower has reported that it has installed the snapshot or does not need
+   * it.
+   */
   public boolean isInstalled() {
     return state == State.INSTALLED;
   }
