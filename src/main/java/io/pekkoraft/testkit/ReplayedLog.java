@@ -29,8 +29,8 @@ final class ReplayedLog {
   private final List<Step> steps = new ArrayList<>();
 
   /**
-   * The command handler of each release, keyed by the oldest state machine version that the release
-   * implements.
+   * The command handlers of the releases, keyed by the oldest state machine version that a release
+   * implements. Of several releases with the same oldest version, only one handler is kept.
    */
   private final TreeMap<Integer, CommandHandler<Object>> handlers = new TreeMap<>();
 

@@ -80,9 +80,10 @@ public class Health implements Extension {
    * </ul>
    *
    * The event store, which holds the data of Pekko Persistence, consists of several Raft groups,
-   * and one group without a quorum should not make all nodes unready. The missing quorum therefore
-   * does not count while the node reaches a quorum of at least one of these groups, and also a
-   * majority of all nodes that hold replicas of the event store.
+   * and one group without a quorum should not make all nodes unready. A quorum that is missing
+   * because nodes are unreachable therefore does not count while the node reaches a quorum of at
+   * least one of these groups, and also a majority of all nodes that hold replicas of the event
+   * store.
    *
    * <p>A node with a new, empty data directory ({@code pekko-raft.data-dir}) may replace a node
    * whose replicas were lost. Some groups then lack a replica, and stopping another node could cost

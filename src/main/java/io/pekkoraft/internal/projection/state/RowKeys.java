@@ -15,7 +15,8 @@ import java.util.Optional;
  * <p>The <em>stored key</em> of a row consists of the name of its table, a zero character and the
  * row's key within the table. The id of an index starts with the name of its table and a slash,
  * unless the table is {@link #UNNAMED}. An <em>index key</em> consists of the id of an index, a
- * zero byte and an indexed value. These encodings are part of the on-disk format.
+ * zero byte and an indexed value, unless it is a {@linkplain #failureKeyOf failure key}. These
+ * encodings are part of the on-disk format.
  */
 public final class RowKeys {
   /**

@@ -72,13 +72,13 @@ final class ReadBudget {
 
   /**
    * Marks a reader as the most recently used, and drops the buffers of the least recently used
-   * readers while the budget is exceeded. Call this method after the reader has delivered what it
-   * can, so that the reader makes progress however small the budget is.
+   * readers while the buffers exceed their half of the budget. Call this method after the reader
+   * has delivered what it can, so that the reader makes progress however small the budget is.
    */
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    // The budget can still be exceeded when holders is empty. The node polls the event store for
+    // The buffers can still be too large when holders is empty. The node polls the event store for
     // new writes on behalf of all its readers. One response can fill the buffers of several
     // readers, and some of them may not be in holders yet. The excess is temporary, because each of
     // these readers calls this method next.

@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The election timer of a peer. It expires when the peer has neither heard from a leader nor
- * granted a vote for an election timeout (§5.2). Each timeout is chosen at random, so that usually
- * one peer starts an election before the others do, and split votes are rare.
+ * granted a vote for an election timeout (§5.2). The timeout is normally chosen at random, so that
+ * usually one peer starts an election before the others do, and split votes are rare.
  *
  * <p>A timeout is drawn uniformly from the range in the setting {@code election-timeout}, by
  * default 150 to 300 ms. On a busy machine, the peer extends that range to cover the delays that it
@@ -29,7 +29,7 @@ public final class ElectionTimer {
   /**
    * Creates a timer that is not running yet.
    *
-   * @param range supplies the range from which each timeout is drawn
+   * @param range supplies the range from which {@link #restart()} draws a timeout
    * @param rank supplies the number of voters with a higher leader priority than this peer. The
    *     priorities (the setting {@code leadership.priorities}) state which peers are preferred as
    *     leaders
