@@ -12,8 +12,8 @@ package io.pekkoraft;
 public interface CommandHandler<State> {
   /**
    * Handles one committed command. If this method throws an exception, the state does not change,
-   * and the sender of the command receives {@link RaftException.CommandFailed}. I/O errors are
-   * treated differently; see {@link StateMachine}.
+   * and the sender of the command receives {@link RaftException.CommandFailed}. I/O errors,
+   * interrupts and errors of the JVM are treated differently; see {@link StateMachine}.
    *
    * @return an effect whose result has the type that the command declares
    */

@@ -19,8 +19,8 @@ import org.apache.pekko.serialization.Serialization;
  * such as the map in {@code StateMachine<Map<String, Phase>>}. Such a class usually has no
  * serializer binding, and its runtime class does not reveal the types of its elements. This format
  * therefore serializes the state as CBOR according to the type argument that the state machine
- * declares. If the application has bound a serializer to the state's class, that serializer is used
- * instead.
+ * declares. If the state's class does have a binding, such as Pekko's own binding for {@code Long},
+ * the bound serializer is used instead.
  */
 final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   /**

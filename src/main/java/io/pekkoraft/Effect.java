@@ -42,7 +42,7 @@ public final class Effect<Result, State> {
             result, "result must not be null; reply with Done.done() if the command has no result");
   }
 
-  /** Returns the new state, or empty if the command does not change the state. */
+  /** Returns the new state, or empty if the effect does not replace the state. */
   public Optional<State> newState() {
     return Optional.ofNullable(changes.state);
   }

@@ -11,9 +11,10 @@ package io.pekkoraft;
  * The query must implement {@link CborSerializable} or have another serializer binding. The result
  * needs neither the marker interface nor a binding, because it can be serialized as the declared
  * type {@code Result}. That type must then be specific enough to read the value back: a record,
- * {@code List<Job>} or a sealed interface works, but {@code Object} does not. The query and its
- * result (except a simple value such as a {@code Long}) are serialized even if the peer runs in the
- * same JVM, so that the first test reveals a serialization mistake.
+ * {@code List<Job>} or a sealed interface works, but {@code Object} does not. {@code RaftGroup} and
+ * {@code RaftClient} serialize the query and its result (except a simple value such as a {@code
+ * Long}) even if the peer runs in the same JVM, so that the first test reveals a serialization
+ * mistake.
  *
  * @param <Result> the type of the result
  */

@@ -179,7 +179,7 @@ public abstract sealed class RaftException extends RuntimeException {
       NOT_SERIALIZABLE,
       /**
        * Some stored data of an entity or a projection in the event store is missing, as the message
-       * describes. Other entities are not affected.
+       * describes. Requests that do not need this data are not affected.
        */
       RECOVERY_FAILED,
       /**
@@ -231,8 +231,9 @@ public abstract sealed class RaftException extends RuntimeException {
 
   /**
    * Indicates that the request failed without changing the state. Usually the application's code,
-   * such as a command or query handler, has thrown an exception. The exception also occurs if all
-   * peers skipped the command, or if the event store cannot read a stored record.
+   * such as a command or query handler, has thrown an exception. The exception also occurs, for
+   * example, if the command would exceed a limit on timers, if all peers skipped the command, or if
+   * the event store cannot read a stored record.
    */
   public static final class CommandFailed extends RaftException {
     private static final long serialVersionUID = 1L;

@@ -18,8 +18,8 @@ public sealed interface ReadConsistency {
 
   /**
    * A read that sees every write that was acknowledged before the read was sent. While the leader
-   * holds a lease, it answers without contacting a quorum (thesis §6.4.1). The guarantee requires
-   * that no clock drifts by more than {@code pekko-raft.reads.max-clock-drift}. If {@code
+   * holds a lease, it normally answers without contacting a quorum (thesis §6.4.1). The guarantee
+   * requires that no clock drifts by more than {@code pekko-raft.reads.max-clock-drift}. If {@code
    * pekko-raft.reads.lease} is off, the read behaves like {@link Linearizable}.
    */
   record Lease() implements ReadConsistency {}

@@ -35,13 +35,14 @@ import org.apache.pekko.serialization.Serialization;
  * unchanged.
  *
  * <p>If the handler throws an exception or an {@code AssertionError}, the caller receives a {@link
- * RaftException.CommandFailed} and the state does not change. An I/O error or an interrupt (even as
- * the cause of another exception), or any other {@code Error} such as an {@code OutOfMemoryError},
- * does not count as the command's result, because other peers may be able to apply the command. The
- * peer then retries the command. It applies no further entries until an attempt succeeds, or until
- * all peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place,
- * such an error restarts the peer instead, because it may have interrupted a change. The peer then
- * rebuilds the state from its snapshot and its log.
+ * RaftException.CommandFailed} and the state does not change. An I/O error, a {@code
+ * TimeoutException}, an interrupt or an error of the JVM such as {@code OutOfMemoryError} (even as
+ * the cause of another exception), or any other {@code Error}, does not count as the command's
+ * result, because other peers may be able to apply the command. The peer then retries the command.
+ * It normally applies no further entries until an attempt succeeds, or until all peers skip the
+ * command with {@code RaftAdmin.skipEntry}. If the state is changed in place, such an error
+ * restarts the peer instead, because it may have interrupted a change. The peer then rebuilds the
+ * state from its snapshot and its log.
  *
  * @param <State> the type of the replicated state
  */

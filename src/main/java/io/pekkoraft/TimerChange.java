@@ -23,7 +23,7 @@ public sealed interface TimerChange {
    *
    * @param name the name of the timer, from 1 to 1024 characters long
    * @param delay the time until the timer fires, at most 36500 days. The delay is rounded up to
-   *     whole milliseconds. If it is zero or negative, the timer fires immediately
+   *     whole milliseconds. If it is zero or negative, the timer fires as soon as possible
    * @param command the command that the timer applies. Pekko Serialization must support the command
    */
   @ApiMayChange

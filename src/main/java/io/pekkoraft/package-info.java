@@ -4,7 +4,7 @@
  *
  * <p>A state machine runs in a <em>group</em>, which is one Raft cluster. The members of a group
  * are called <em>peers</em>. Use {@code io.pekkoraft.javadsl} to spawn a group. An application that
- * only uses Pekko Persistence needs neither of these two packages; its entry point is {@code
+ * only uses Pekko Persistence rarely needs either of these two packages; its entry point is {@code
  * io.pekkoraft.store.javadsl}.
  */
 @NullMarked

@@ -24,9 +24,9 @@ import org.apache.pekko.annotation.InternalApi;
  * one set of voters to another, the configuration is <em>joint</em>, and every decision needs a
  * majority of each set.
  *
- * <p>The configuration also records the {@link Incarnation} of each peer, which is a random number
- * that is chosen when the peer's data is first stored on a disk. This lets the group recognize a
- * peer that has returned with an empty disk.
+ * <p>The configuration also records the {@link Incarnation} of each peer, which is a number,
+ * usually random, that is chosen when the peer's data is first stored on a disk. This lets the
+ * group recognize a peer that has returned with an empty disk.
  *
  * @param voters the peers that vote. In a joint configuration, these are the new voters
  * @param outgoing the old voters, which also vote while the configuration is joint. The set is
@@ -109,7 +109,7 @@ public record Configuration(
 
   /**
    * Returns the joint configuration whose old voters are {@code outgoing} and whose new voters are
-   * the voters of this configuration (§6).
+   * the voters of this configuration (§6). If {@code outgoing} is empty, the result is not joint.
    */
   public Configuration withOutgoing(SortedSet<PeerId> outgoing) {
     return new Configuration(voters, outgoing, learners, incarnations);

@@ -45,8 +45,8 @@ public record Explanation(
   }
 
   /**
-   * Returns the peer's name and role, its problems, and the advice for the operator, as one line of
-   * text.
+   * Returns the peer's name and role, its problems, and the advice for the operator, normally as
+   * one line of text.
    */
   public String description() {
     var name = role().map(known -> peer + " (" + known + ")").orElse(peer.value());

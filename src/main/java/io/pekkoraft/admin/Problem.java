@@ -28,8 +28,8 @@ import org.apache.pekko.annotation.InternalApi;
  * @param peer the peer that has the problem in each of the groups, or empty for a problem of a node
  *     or of the cluster
  * @param text a description of what is wrong. If {@code peer} is present, the text continues a
- *     sentence that begins with the peer's name; otherwise it is a complete sentence. The wording
- *     may change, so programs should use {@code kind} instead
+ *     sentence that begins with the peer's name; otherwise it consists of complete sentences. The
+ *     wording may change, so programs should use {@code kind} instead
  * @param advice what an operator can do about the problem, as complete sentences
  */
 @ApiMayChange
@@ -52,7 +52,7 @@ public record Problem(
   public enum Severity {
     /** A peer makes no progress or is unreliable, or a node or the cluster is impaired. */
     ERROR,
-    /** Requests are still served, but the risk of a failure is growing. */
+    /** Requests are normally still served, but the risk of a failure is growing. */
     WARNING,
     /** The condition is normal, and is reported because it explains a delay. */
     NOTICE
@@ -96,7 +96,10 @@ public record Problem(
      * a while after the peer has restarted.
      */
     PEER_FAILED(Severity.ERROR, Check.STARTED),
-    /** The peer is starting, and is reading its stored Raft state and its latest snapshot. */
+    /**
+     * The peer is still starting. For example, it is reading its stored Raft state or its latest
+     * snapshot.
+     */
     RECOVERING(Severity.ERROR, Check.STARTED),
     /** The peer could not form or join a group with the peers that it was started with. */
     GROUP_NOT_JOINED(Severity.ERROR, Check.READY),
@@ -118,8 +121,8 @@ public record Problem(
     /** The peer is a candidate or pre-candidate, and has no quorum of votes yet. */
     ELECTION_UNDECIDED(Severity.ERROR),
     /**
-     * The leader has discarded log entries that the peer needs, and is sending a snapshot instead
-     * (§7).
+     * The leader is sending a snapshot to the peer, normally because the leader has discarded log
+     * entries that the peer needs (§7).
      */
     RECEIVING_SNAPSHOT(Severity.ERROR),
     /** The peer has used up its share of {@code pekko-raft.memory-budget}. */
@@ -218,7 +221,7 @@ public record Problem(
      */
     NOT_STARTED(Severity.ERROR, Check.STARTED),
     /**
-     * The node has a problem that only other nodes or an operator can solve. See {@link
+     * The node has a problem that normally only other nodes or an operator can solve. See {@link
      * Problem#notReady}.
      */
     NOT_READY(Severity.ERROR, Check.READY),
@@ -285,8 +288,8 @@ public record Problem(
      */
     CLOCK(Severity.WARNING),
     /**
-     * The scrub of a node, which checks all stored data in the background, takes longer than {@code
-     * pekko-raft.event-store.scrub.interval}.
+     * The scrub of a node, which checks all stored data in the background, has taken or is expected
+     * to take longer than {@code pekko-raft.event-store.scrub.interval}.
      */
     SCRUB_LATE(Severity.WARNING),
     /**
@@ -425,8 +428,8 @@ public record Problem(
   }
 
   /**
-   * Returns true if this problem fails the given health check of the node on which the problem
-   * occurs.
+   * Returns true if a problem of this kind normally fails the given health check of the node on
+   * which the problem occurs.
    */
   public boolean fails(Check check) {
     return kind.failed.contains(check);

@@ -23,19 +23,21 @@ import org.apache.pekko.annotation.ApiMayChange;
  *
  * @param state the instance state that needs the most attention, that is, the state declared last
  *     in {@link State} among the states of all instances
- * @param view the size of the projection's view, or empty if the projection has no view or its
- *     group does not respond
+ * @param view the size of the projection's view, or empty if the projection has no view, no
+ *     instance has started to fill the view yet, or the projection's group does not respond
  * @param instances one entry for each key of the projection's {@code ProjectionId}s, sorted by key.
  *     The list normally omits instances that have been retired, or whose slices other instances
  *     have taken over. Slices that no instance reads are listed at the end, with keys such as
  *     {@code uncovered:Order:512-1023} and normally with the state {@code STOPPED}
  * @param skipped the number of events that the projection has skipped since it was created or
- *     rebuilt. Setting an offset manually counts as one skip
+ *     rebuilt. Setting an offset manually counts as one skip, and so does starting an instance of a
+ *     view at an initial offset
  * @param partitionOffsets the entries of Pekko's {@code MergeableOffset}, which holds one offset
  *     for each partition of a source such as a Kafka topic. All instances share these entries
  * @param rebuild the rebuild of the view, if one is in progress. The other components of this
  *     record describe the rows that are served to readers, except that {@code state} and {@code
- *     heldBack} also cover the rebuild
+ *     heldBack} also cover the rebuild. While the old rows are {@linkplain Rebuild#frozen frozen},
+ *     {@code instances} also shows the states and failures of the rebuild's instances
  * @param gap whether the projection has missed events. For a view, this refers to the rows that are
  *     served to readers
  * @param heldBack the deleted events that are retained because this projection has not processed
@@ -89,8 +91,9 @@ public record ProjectionStatus(
      */
     ACCEPTED,
     /**
-     * Events were removed before the projection had processed them, or the projection has skipped
-     * more events than its list of skipped events can hold.
+     * The projection has or may have a gap that nobody has accepted. For example, events were
+     * removed before the projection had processed them, its source delivered events out of order,
+     * or the projection has skipped more events than its list of skipped events can hold.
      */
     MISSED
   }
@@ -120,7 +123,10 @@ public record ProjectionStatus(
      * is normal for a while after the number of instances has changed.
      */
     WAITING,
-    /** An operator or {@code ProjectionManagement} has paused the instance. */
+    /**
+     * An operator or the application has paused the instance, for example with {@code
+     * ProjectionManagement}.
+     */
     PAUSED,
     /**
      * The state is unknown, because the Raft group that stores the projection, or a node that may
@@ -131,8 +137,8 @@ public record ProjectionStatus(
     /** The instance has failed since it last made progress, and is retrying. */
     FAILING,
     /**
-     * No node is running the instance, the instance has used up its restarts, or its source has
-     * completed.
+     * No node is running the instance, the instance has used up its restarts or cannot start
+     * because it is misconfigured, or its source has completed.
      */
     STOPPED
   }
@@ -188,7 +194,7 @@ public record ProjectionStatus(
       int abandonedSwitches) {}
 
   /**
-   * A failure of a projection instance, caused by an exception in its handler, in its source or in
+   * A failure of a projection instance, such as an exception in its handler, in its source or in
    * the event store.
    *
    * @param text a description of the exception. The text may contain personal data, so it is empty
@@ -204,7 +210,8 @@ public record ProjectionStatus(
    * The size of a view (the read model that a projection fills), and the state of its indexes.
    *
    * @param bytes the size of the view's rows and index entries on one replica, before compression
-   * @param incompleteIndexes the indexes that are still being filled and cannot be queried yet
+   * @param incompleteIndexes the indexes that cannot be queried yet, because they are still being
+   *     filled or have failed
    * @param failedIndexes the subset of {@code incompleteIndexes} whose value cannot be computed for
    *     some rows. Such an index cannot be queried until a release of the application corrects it,
    *     or until those rows are changed or deleted
@@ -235,7 +242,8 @@ public record ProjectionStatus(
    *
    * @param silentGroups the Raft groups of the event store that have not responded. The projections
    *     that they store may be missing from the list
-   * @param silentNodes the nodes that have not reported which projection instances they run
+   * @param silentNodes the nodes that have not reported which projection instances they run. The
+   *     list also contains a placeholder if the members of the cluster are not known yet
    */
   public record Listing(
       List<ProjectionStatus> projections, List<String> silentGroups, List<String> silentNodes) {}

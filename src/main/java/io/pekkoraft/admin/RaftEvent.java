@@ -544,7 +544,10 @@ public sealed interface RaftEvent {
       CLOSED,
       /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */
       TOO_LARGE,
-      /** The command cannot be serialized and deserialized. */
+      /**
+       * The command cannot be serialized and deserialized, or the log is full and no snapshot can
+       * shorten it because the state cannot be serialized and deserialized.
+       */
       NOT_SERIALIZABLE
     }
 

@@ -93,13 +93,14 @@ public interface RaftStatus {
   /**
    * The reason why the peer has not joined a group yet, or why it disagrees with other peers about
    * which group it belongs to, and what to do about it. The result is empty if there is no such
-   * problem. The text is meant to follow the peer's name, so it starts with a verb, as in "belongs
-   * to group ...".
+   * problem. It may also be empty if the peer only receives messages from another group with the
+   * same name. The text is meant to follow the peer's name, so it starts with a verb, as in
+   * "belongs to group ...".
    */
   Optional<String> groupProblem();
 
   /**
-   * True if a disk write has been pending for longer than {@code
+   * True if a write of the peer's term, vote or log has been pending for longer than {@code
    * pekko-raft.leadership.disk-timeout}.
    */
   boolean diskStalled();

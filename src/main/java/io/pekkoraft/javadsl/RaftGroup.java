@@ -140,10 +140,11 @@ public final class RaftGroup {
    *     Names such as {@code events-0} are reserved for the library's own groups
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
-   * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's empty
+   * @throws IllegalArgumentException if an argument or a setting is invalid, or the machine's empty
    *     state cannot be written to a snapshot and read back
-   * @throws IllegalStateException if one of the peers is already running, or a {@linkplain #delete
-   *     deletion} of the group has not finished
+   * @throws IllegalStateException if one of the peers is already running, a {@linkplain #delete
+   *     deletion} of the group has not finished, or the embedded journal has lost writes that may
+   *     include all of the group's data
    * @throws RuntimeException if the embedded journal, in which the peers store their Raft state,
    *     cannot be opened
    */
@@ -181,12 +182,13 @@ public final class RaftGroup {
    * @param nodes the node address of each founding member (initial peer) of the group. Every node
    *     must be given the same map
    * @param machine creates the state machine of the peer
-   * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
-   *     the founding members or belongs to another node, the actor system has no remoting, the data
-   *     directory (where this node stores its data) belongs to another founding member, or the
-   *     machine's empty state cannot be written to a snapshot and read back
-   * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
-   *     deletion} of the group has not finished
+   * @throws IllegalArgumentException if an argument or a setting is invalid, {@code self} is not
+   *     one of the founding members or belongs to another node, the actor system has no remoting,
+   *     the data directory (where this node stores its data) belongs to another founding member, or
+   *     the machine's empty state cannot be written to a snapshot and read back
+   * @throws IllegalStateException if the peer is already running, a {@linkplain #delete deletion}
+   *     of the group has not finished, or the peer is the only founding member and the embedded
+   *     journal has lost writes that may include all of the group's data
    * @throws RuntimeException if the embedded journal, in which the peer stores its Raft state,
    *     cannot be opened
    */
@@ -343,7 +345,8 @@ public final class RaftGroup {
    *
    * @param name the name of the group
    * @param peers the ids of the peers
-   * @throws IllegalArgumentException if {@code peers} is empty
+   * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
+   *     Configuration#MAX_PEERS} ids
    */
   public static RaftGroup of(ActorSystem<?> system, String name, Set<PeerId> peers) {
     return of(system, name, peers, RaftSettings.create(system));
@@ -373,7 +376,9 @@ public final class RaftGroup {
    * @param nodes the node address of each peer of the group. This node learns the addresses of
    *     members that are added later from the members that it already knows, as long as one of
    *     those answers
-   * @throws IllegalArgumentException if {@code nodes} is empty
+   * @throws IllegalArgumentException if {@code nodes} is empty or has more than {@link
+   *     Configuration#MAX_PEERS} entries, the name belongs to a group that {@code ClusterRaft}
+   *     runs, or the actor system is not configured to communicate with other nodes
    */
   public static RaftGroup of(
       ActorSystem<?> system, String name, Map<PeerId, Address> nodes, RaftSettings settings) {
@@ -474,7 +479,7 @@ public final class RaftGroup {
    *
    * @return a future with the result of the query. It fails with {@link
    *     RaftException.CommandFailed} if the query handler throws, and with another {@link
-   *     RaftException} if the query is rejected or is not answered within {@code
+   *     RaftException} if, for example, the query is rejected or is not answered within {@code
    *     pekko-raft.client.timeout}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
@@ -582,8 +587,8 @@ public final class RaftGroup {
    *
    * <p>If the actor fails, it is restarted after a backoff of 0.2 to 2 s. After five consecutive
    * failures, the peer's status reports a problem that names the actor, and the peer tries to
-   * transfer leadership to another node. An actor that stops itself is started again the next time
-   * the peer is elected.
+   * transfer leadership to another peer. An actor that stops itself is started again the next time
+   * a local peer is elected.
    *
    * <p>On one node, a new instance of the actor starts only after the previous instance has
    * terminated. <b>Instances on different nodes can overlap</b>, because a partitioned leader needs

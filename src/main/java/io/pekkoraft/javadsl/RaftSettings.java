@@ -25,7 +25,8 @@ public final class RaftSettings {
   /**
    * Reads the settings of an actor system.
    *
-   * @throws IllegalArgumentException if a value is out of range; the message names the setting
+   * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
+   *     names the setting
    * @throws ConfigException if a value has the wrong type
    */
   public static RaftSettings create(ActorSystem<?> system) {
@@ -48,7 +49,8 @@ public final class RaftSettings {
    * Reads the settings from a configuration.
    *
    * @param config the section {@code pekko-raft}
-   * @throws IllegalArgumentException if a value is out of range; the message names the setting
+   * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
+   *     names the setting
    * @throws ConfigException if a value is missing or has the wrong type
    */
   public static RaftSettings create(Config config) {

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * publishes to its subscribers when it grants the lock. If the notification is lost, the reply to
  * the next renewal reports the grant.
  *
- * <p>The {@link CommandSender} and its {@code RaftClient} retry a command across elections, and
- * preserve the order of a claim's commands. An {@code Acquire} therefore never takes effect after
- * the {@code Release} that cancels it.
+ * <p>The {@link CommandSender} passes commands to a {@code RaftClient}, which retries them across
+ * elections. Both preserve the order of a claim's commands. An {@code Acquire} therefore never
+ * takes effect after the {@code Release} that cancels it.
  */
 final class Claimant {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
@@ -86,10 +86,7 @@ final class Claimant {
      * its status again.
      */
     REFRESH,
-    /**
-     * The node is shutting down, so the claim must stop waiting if it is queued behind another
-     * claim.
-     */
+    /** The node is shutting down, so the claim must be withdrawn if it has to wait for its lock. */
     LEAVE_QUEUE,
     CLOSE,
     RELEASE,

@@ -9,10 +9,11 @@ import io.pekkoraft.lock.LockProtocol.Status;
  * That <em>validity period</em> starts at {@code renewedAt}, and is somewhat shorter than the time
  * to live (see {@link TimeToLive}).
  *
- * <p>The Raft group reports the claim's status in its replies to the claim's commands, and in a
- * notification (a message to its subscribers) when another command grants the lock to the claim.
- * Replies and notifications can overtake each other, so their log indexes decide which report is
- * the latest. Times are in nanoseconds of the client's monotonic clock. This record is immutable.
+ * <p>The Raft group reports the claim's status in its replies to the commands that add or renew the
+ * claim, and in a notification (a message to its subscribers) when another command grants the lock
+ * to the claim. Replies and notifications can overtake each other, so their log indexes decide
+ * which report is the latest. Times are in nanoseconds of the client's monotonic clock. This record
+ * is immutable.
  *
  * @param latest the report with the highest log index
  * @param renewedAt the time at which the last confirmed request to add or renew the claim was sent,

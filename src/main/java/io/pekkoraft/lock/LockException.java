@@ -1,8 +1,9 @@
 package io.pekkoraft.lock;
 
 /**
- * Indicates that a lock of {@link Locks} could not be acquired, or was lost. {@link #reason()}
- * returns the cause. Future versions of the library may add reasons.
+ * Indicates that a lock of {@link Locks} could not be acquired or was lost, or that the client
+ * stopped before the release of the lock was confirmed. {@link #reason()} returns the cause. Future
+ * versions of the library may add reasons.
  */
 public final class LockException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -29,8 +30,9 @@ public final class LockException extends RuntimeException {
     /** The {@link Locks} client was closed, or its actor system is shutting down. */
     CLOSED,
     /**
-     * The future that a {@link Locks#withLock} job returned has timed out or was canceled. The job
-     * may still be running, so its lock expires instead of being released.
+     * A {@link Locks#withLock} job has failed because of a {@code TimeoutException} or a {@code
+     * CancellationException}. Its work may still be running, so its lock expires instead of being
+     * released.
      */
     ABANDONED
   }

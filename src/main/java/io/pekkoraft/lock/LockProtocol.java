@@ -76,8 +76,8 @@ final class LockProtocol {
     /** The claim was not added, because the lock already has the maximum number of waiters. */
     QUEUE_FULL,
     /**
-     * The claim no longer exists, because it has expired, was released, or was removed by a
-     * restore.
+     * The claim no longer exists, for example because it has expired, or because the Raft group was
+     * restored or created again.
      */
     ENDED
   }

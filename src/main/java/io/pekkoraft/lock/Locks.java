@@ -260,11 +260,11 @@ public final class Locks {
    * Function)}. To stop waiting, cancel the returned future itself. Canceling a future that is
    * derived from it has no effect.
    *
-   * @return a future with the lock. It fails with a {@link LockException} if the lock's queue is
-   *     full or the client is closed, and with a {@link RaftException} if the group rejects the
-   *     request with an error that the client does not retry, for example because the group has too
-   *     many timers (the state machine starts one replicated timer for each holder and each waiter,
-   *     to remove it after its time to live)
+   * @return a future with the lock. It may fail with a {@link LockException}, for example if the
+   *     lock's queue is full or the client is closed. It fails with a {@link RaftException} if the
+   *     group rejects the request with an error that the client does not retry, for example because
+   *     the group has too many timers (the state machine starts one replicated timer for each
+   *     holder and each waiter, to remove it after its time to live)
    */
   public CompletableFuture<HeldLock> acquire(String name) {
     return claim(name, true, Optional.empty(), Optional::orElseThrow);
@@ -291,12 +291,12 @@ public final class Locks {
 
   /**
    * Acquires a lock if it is free, without joining its queue. A lock is not free while it has a
-   * holder or a waiter, or for a while after the Raft group was restored.
+   * holder or a waiter, and normally not for a while after the Raft group was restored.
    *
    * @return a future with the lock, or with an empty value if the lock is not free. It fails with a
-   *     {@link RaftException} if the Raft group does not answer within {@code
+   *     {@link RaftException} if the Raft group does not answer in time, normally within {@code
    *     pekko-raft.client.timeout}. If the group granted the lock despite such a failure, the
-   *     client releases it
+   *     client releases it or, if that fails too, lets it expire
    */
   public CompletableFuture<Optional<HeldLock>> tryAcquire(String name) {
     return claim(name, false, Optional.empty(), Function.identity());

@@ -83,8 +83,8 @@ public final class View<R> {
    * {@linkplain #withVersion version}. The new table then starts empty, and until the view is
    * rebuilt, the projection's status reports that the table is missing the earlier events.
    *
-   * @throws IllegalArgumentException if the view already has a table with that name, or already has
-   *     32 named tables
+   * @throws IllegalArgumentException if the view already has a table with that name, already has 32
+   *     named tables, or would have more than 128 indexes in total
    */
   public View<R> withTable(ViewTable<?> table) {
     if (named.size() == MAX_NAMED_TABLES

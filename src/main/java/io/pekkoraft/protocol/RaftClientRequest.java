@@ -13,10 +13,10 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * A request to the actor of a {@code RaftClient}. {@link Propose} and {@link Read} receive exactly
  * one reply, unless the actor stops before it receives them. If there is no result within {@code
- * pekko-raft.client.timeout}, the reply is an error and arrives shortly after that time. A request
- * may get extra time while a newly started group waits for its first leader. An error is a {@link
- * RaftException}, whose type indicates whether the request may have taken effect, or an {@link
- * IllegalStateException} if the client is closing.
+ * pekko-raft.client.timeout}, the reply is an error and arrives at the latest shortly after that
+ * time. A request may get extra time while a newly started group waits for its first leader. An
+ * error is a {@link RaftException}, whose type indicates whether the request may have taken effect,
+ * or an {@link IllegalStateException} if the client is closing.
  */
 @ApiMayChange
 public sealed interface RaftClientRequest {

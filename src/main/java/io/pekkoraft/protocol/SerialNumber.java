@@ -5,8 +5,8 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Identifies a command within a session (Raft thesis §6.3). It is written to the log with the
- * command. The session and the sequence number stay the same when the client sends the command
- * again.
+ * command. The sequence number stays the same when the client sends the command again in that
+ * session.
  *
  * @param sequence the sequence number of the command within the session: 1, 2, 3, ... A number is
  *     never used for another command

@@ -479,7 +479,7 @@ public final class Cluster {
 
   /**
    * Returns the highest log index of a command that was sent with {@link #propose} and
-   * acknowledged.
+   * acknowledged. If equal commands were applied several times, only the first index counts.
    */
   public LogIndex latestAcknowledged() {
     return LogIndex.of(clients.latestAcknowledged());

@@ -18,7 +18,7 @@ public final class Coverage {
 
   /** The category of a counted event. */
   public enum Kind {
-    /** The simulation has injected a fault. */
+    /** {@link Chaos} has injected a fault. Faults that a test injects itself are not counted. */
     FAULT,
     /**
      * A peer has changed its role, for example from follower to candidate, or has a new term or
@@ -65,8 +65,8 @@ public final class Coverage {
   }
 
   /**
-   * Returns a one-line summary with the number of injected faults and the number of distinct role
-   * transitions.
+   * Returns a one-line summary with the number of faults that {@link Chaos} has injected and the
+   * number of distinct role transitions.
    */
   public String summary() {
     var faults = of(Kind.FAULT).values().stream().mapToLong(Long::longValue).sum();

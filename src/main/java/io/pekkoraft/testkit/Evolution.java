@@ -362,8 +362,8 @@ public final class Evolution<State> {
       return List.of();
     }
     try (var all = Files.list(directory)) {
-      // File names start with the number of the sample. Compare the number of digits first, so that
-      // "1000-" follows "999-".
+      // The file names of a sample start with its number. Compare the number of digits first, so
+      // that "1000-" follows "999-".
       Comparator<Path> byDigits =
           Comparator.comparingInt(file -> file.getFileName().toString().indexOf('-'));
       return all.sorted(byDigits.thenComparing(Comparator.naturalOrder())).toList();

@@ -17,8 +17,8 @@ import java.util.Set;
  * state and that the replies to the clients match the applied commands. For example, the check
  * fails if a command was acknowledged but is missing from the applied commands.
  *
- * <p>If so many disks are lost that the group has no quorum, the check verifies only that the group
- * has no leader after a few seconds.
+ * <p>If so many peers have lost their disk or the end of their log that the group has no quorum,
+ * the check verifies only that the group has no leader after a few seconds.
  */
 final class FinalCheck {
   /**

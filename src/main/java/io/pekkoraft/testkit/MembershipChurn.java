@@ -153,8 +153,8 @@ final class MembershipChurn {
   }
 
   /**
-   * Requests a random membership change from the latest leader or, one time in ten, from a random
-   * peer.
+   * Requests a random membership change from the latest leader. A random peer is asked instead one
+   * time in ten, and if no leader has been elected yet.
    */
   private void requestChange() {
     var receiver =

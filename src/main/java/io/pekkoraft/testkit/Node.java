@@ -52,7 +52,7 @@ final class Node implements SystemClock {
    * Creates a process whose actor system has not been started yet.
    *
    * @param uid 1 for the first start of the peer's process, 2 for the second, and so on
-   * @param disk the peer's disk, or null if the process is a client
+   * @param disk the peer's disk, or null for a process without a disk, such as a client
    */
   Node(World world, PeerId peer, int uid, Disk disk) {
     this.disk = disk;

@@ -21,13 +21,15 @@ public interface ArchiveStatus {
   String location();
 
   /**
-   * The newest time that can be restored. A restore to this time includes all writes that were
-   * acknowledged before it, within a clock skew of 1 second.
+   * The newest time that can be restored. A restore to this time includes all writes to the event
+   * store that were acknowledged before it, within a clock skew of 1 second. The application's own
+   * state machines may be restored to an older state.
    *
    * <p>The result is empty until the first base backup (a full backup in the archive) is complete
-   * and this node has read the archive. It is also empty while the cluster {@linkplain #refused
-   * refuses} to write to the archive's location, for example because the location was emptied. In
-   * that case, {@link #problem} gives the reason.
+   * and this node has read the archive. It is also empty if damage or a wrong clock has left no
+   * restorable time, and while the cluster {@linkplain #refused refuses} to write to the archive's
+   * location, for example because the location was emptied. In the last case, {@link #problem}
+   * gives the reason.
    */
   Optional<Instant> newest();
 
@@ -54,7 +56,8 @@ public interface ArchiveStatus {
 
   /**
    * The result of the last restore drill, which is the test restore that {@code pekko-raft backup
-   * verify --restore} performs. The result is empty if no drill has run yet.
+   * verify --restore} performs. The result is empty until this node has read the result of a drill
+   * from the archive.
    */
   Optional<RestoreDrill> lastDrill();
 

@@ -4,16 +4,17 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indicates that a backup could not be created, verified or restored. The failed operation normally
- * leaves no files behind. A restore keeps its files, so that it can be resumed, in two cases: if it
- * may already have completed one of the target directories, or if it reads from the archive (the
- * continuous backup) and the failure may be temporary.
+ * Indicates that a backup could not be created, verified or restored, or that an operation on the
+ * archive (the continuous backup) has failed. The failed operation normally leaves no files behind.
+ * A restore keeps its files, so that it can be resumed, in two cases: if it may already have
+ * completed one of the target directories, or if it reads from the archive and the failure may be
+ * temporary.
  */
 @ApiMayChange
 public final class BackupException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The reason why a backup, verification or restore has failed. */
+  /** The reason why an operation on a backup or on the archive has failed. */
   public enum Reason {
     /** The backup is corrupt or incomplete. */
     DAMAGED,

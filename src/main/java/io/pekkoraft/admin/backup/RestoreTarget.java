@@ -58,10 +58,10 @@ public final class RestoreTarget {
   }
 
   /**
-   * Sets the number of replicas of each of the event store's Raft groups, from 1 to 9. The default
-   * is the number of replicas that the backed-up cluster used, or 3 if the backup was made without
-   * a cluster. The number cannot exceed the number of nodes, and the default is reduced
-   * accordingly.
+   * Sets the number of replicas of each Raft group of the event store or of {@code ClusterRaft},
+   * from 1 to 9. The default is the number of replicas that the backed-up cluster used, or 3 if the
+   * backup was made without a cluster. The number cannot exceed the number of nodes, and the
+   * default is reduced accordingly.
    */
   public RestoreTarget withReplicas(int count) {
     return new RestoreTarget(directories, Optional.of(count), cluster, peers, groups, zones);

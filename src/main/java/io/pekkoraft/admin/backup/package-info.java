@@ -1,7 +1,7 @@
 /**
  * The value types and exceptions for backups, restores and the archive, which is the continuous
- * backup for point-in-time recovery. The entry point for these operations is {@code
- * RaftStore.backups()}.
+ * backup for point-in-time recovery. The entry point for these operations is the class {@code
+ * Backups}.
  */
 @ApiMayChange
 @NullMarked

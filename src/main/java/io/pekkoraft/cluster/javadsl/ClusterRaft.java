@@ -63,13 +63,13 @@ public final class ClusterRaft implements Extension {
    * {@link io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting
    * for.
    *
-   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. The names
-   *     {@code events-0}, {@code events-1} and so on, and names that begin with {@code raft-}, are
-   *     reserved
+   * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_', other than
+   *     "." and "..". The names {@code events-0}, {@code events-1} and so on, and names that begin
+   *     with {@code raft-}, are reserved
    * @param machine creates the state machine for a replica
    * @return the group. Because the library manages the group's members, the returned object rejects
    *     requests to change the membership or to start or stop peers, and {@link RaftGroup#stop}
-   *     does nothing
+   *     does not stop the replica
    * @throws IllegalArgumentException if the name is invalid or belongs to a group that the
    *     application has spawned itself on this node, or if this is a storing node and a trial
    *     snapshot of the state machine's empty state cannot be written and read back

@@ -76,7 +76,7 @@ public interface RaftReadJournal
   }
 
   /**
-   * Returns a live stream of the events of several entity types in one range of slices, in commit
+   * Returns a live stream of the events of several entity types in one range of slices, in offset
    * order. Unlike a merge of separate queries for each type, this query can be resumed from the
    * offset of any event that it has delivered.
    *

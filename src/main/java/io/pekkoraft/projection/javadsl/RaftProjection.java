@@ -47,9 +47,9 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
  * up to 255 characters. The name must be valid as part of an actor name, which is the case for
  * ASCII letters, digits, '.', '-' and '_'.
  *
- * <p>The application must add the dependency {@code pekko-projection-core}. Any source can be used
- * if Pekko can serialize its offsets, or if its offset is a {@code MergeableOffset} of such
- * offsets. The settings under {@code pekko.projection} apply, and {@code max-restarts} counts the
+ * <p>The application must add the dependency {@code pekko-projection-core}. The source's offsets
+ * may have any type that Pekko can serialize, or may be a {@code MergeableOffset} of such offsets.
+ * The settings under {@code pekko.projection} apply, and {@code max-restarts} counts the
  * consecutive restarts. The count is reset, for example, when the offset of a processed envelope is
  * stored.
  */

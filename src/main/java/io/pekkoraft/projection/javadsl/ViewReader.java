@@ -41,7 +41,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <ul>
  *   <li>A row cannot be deserialized.
- *   <li>The queried index is still being filled from the existing rows.
+ *   <li>The queried index is still being filled from the existing rows, or has failed because its
+ *       value cannot be computed for some rows.
  *   <li>The stored table has other key types than the reader's declaration of the table.
  *   <li>An instance of the projection was not allowed to start, because events of its source had
  *       been deleted.

@@ -34,11 +34,11 @@ import java.util.function.UnaryOperator;
  * aborted calls for one envelope, the method no longer aborts the call, but blocks until the rows
  * are loaded.
  *
- * <p>One call of the handler may read up to 64 MiB, and change up to 32 MiB of keys, rows and index
- * entries. If it exceeds these limits, it fails with an {@link IllegalArgumentException}. The same
- * exception is thrown if a key does not have the table's key type, or if the handler uses a table
- * or an index that the {@link View} does not declare. A row that cannot be deserialized causes an
- * {@link IllegalStateException}.
+ * <p>One call of the handler may read up to 64 MiB. The rows that it changes, their index entries
+ * and the keys that it looks up may total up to 32 MiB. If the call exceeds these limits, it fails
+ * with an {@link IllegalArgumentException}. The same exception is thrown if a key does not have the
+ * table's key type, or if the handler uses a table or an index that the {@link View} does not
+ * declare. A row that cannot be deserialized causes an {@link IllegalStateException}.
  *
  * @param <R> the row type of the table on which the methods with key parameters operate
  */

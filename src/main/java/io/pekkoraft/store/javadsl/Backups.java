@@ -99,9 +99,9 @@ public final class Backups {
    *
    * @param directory the target directory, which must be empty or not exist yet
    * @param bytesPerSecond the bandwidth limit, at least 1 MiB/s
-   * @param progress a callback that is invoked after about every 256 KiB, on the thread that writes
-   *     the backup. If a replica that is being read fails, the backup restarts, at most twice, and
-   *     the reported progress returns to 0
+   * @param progress a callback that is invoked after each chunk of up to about 1 MiB, on the thread
+   *     that writes the backup. If a replica that is being read fails, the backup restarts, at most
+   *     twice, and the reported progress returns to 0
    * @return a future that completes when the backup is durable, or fails with a {@link
    *     BackupException}. Canceling the future stops the backup, and deletes its files shortly
    *     afterward

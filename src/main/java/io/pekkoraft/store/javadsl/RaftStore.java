@@ -98,10 +98,10 @@ public final class RaftStore implements Extension {
    * {@code pekko-raft.event-store.erase-within}. Earlier backups and the archive (the continuous
    * backup) still contain the payloads.
    *
-   * <p>The erasure first waits for each projection that has not yet processed deleted events, for
-   * up to about half of {@code erase-within}. The nodes log which projections they are waiting for.
-   * In contrast, {@link StoredEntities#erase} limits this wait to the events of the entity that it
-   * erases.
+   * <p>The erasure first waits for each {@code RaftProjection} that has not yet processed deleted
+   * events, for up to about half of {@code erase-within}. The nodes log which projections they are
+   * waiting for. In contrast, {@link StoredEntities#erase} limits this wait to the events of the
+   * entity that it erases.
    *
    * <p>The projection of a view (a read model) may have moved past an event without processing it,
    * for example because it skipped the event after a failure. Processing the event might have

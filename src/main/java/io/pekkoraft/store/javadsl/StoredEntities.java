@@ -95,10 +95,10 @@ public final class StoredEntities {
    * stored, and so do the {@linkplain ProjectionAdmin#deleteRow(String, String) rows of views}
    * (read models that projections maintain) that were derived from the entity.
    *
-   * <p>Existing projections still receive the deleted events that they have not processed yet. The
-   * store normally retains these events for up to half of {@code erase-within} after the deletion.
-   * A projection that has not processed them by then normally continues without them, and its
-   * status reports it as incomplete.
+   * <p>An existing {@code RaftProjection} still receives the deleted events that it has not
+   * processed yet. The store normally retains these events for up to half of {@code erase-within}
+   * after the deletion. A projection that has not processed them by then normally continues without
+   * them, and its status reports it as incomplete.
    *
    * <p>A projection that is created later, or a later {@linkplain ProjectionAdmin#rebuild rebuild}
    * of a view, ignores the events that this method has deleted, and does not count them as missing.
@@ -116,9 +116,10 @@ public final class StoredEntities {
 
   /**
    * Erases an entity from the disks of all nodes, as the GDPR may require. This method {@linkplain
-   * #delete deletes} the entity, normally waits until each projection has processed all the
-   * entity's events, and then removes the deleted data from the files of all nodes. Earlier backups
-   * and the archive (the continuous backup) still contain the data. It is safe to repeat the call.
+   * #delete deletes} the entity, normally waits until each {@code RaftProjection} has processed all
+   * the entity's events, and then removes the deleted data from the files of all nodes. Earlier
+   * backups and the archive (the continuous backup) still contain the data. It is safe to repeat
+   * the call.
    *
    * <p>This method does not itself delete the entity's rows from views. To erase these rows too,
    * first let the entity persist a last event for which your projection handlers delete them. Rows

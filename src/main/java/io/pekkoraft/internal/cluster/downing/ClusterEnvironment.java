@@ -47,8 +47,8 @@ final class ClusterEnvironment implements DowningEnvironment {
   private final Consumer<byte[]> inbox;
 
   /**
-   * A cache of parsed addresses. Each tick needs the addresses of all members, and parsing them
-   * would be a large part of the cost of a tick.
+   * A cache of parsed addresses. The periodic ticks need the addresses of the members again and
+   * again, and parsing them each time would be a large part of the cost of a tick.
    */
   private final Map<String, Address> parsedAddresses = new WeakHashMap<>();
 

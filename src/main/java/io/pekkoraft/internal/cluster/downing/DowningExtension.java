@@ -56,9 +56,10 @@ public final class DowningExtension implements Extension {
   }
 
   /**
-   * Returns the number of members that this cluster has so far evicted (ordered to leave) because
-   * of a failure. The result is empty until this node has a copy of the placement table, which is
-   * the replicated record that contains the evictions.
+   * Returns the number of members that this cluster has so far evicted (ordered to leave), not
+   * counting the members of a former Pekko Cluster that were evicted only as a precaution. The
+   * result is empty until this node has a copy of the placement table, which is the replicated
+   * record that contains the evictions.
    */
   public Optional<Long> evictionCount() {
     return placement()

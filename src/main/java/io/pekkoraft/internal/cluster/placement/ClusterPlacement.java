@@ -73,7 +73,7 @@ public final class ClusterPlacement implements Placement {
    * @throws IllegalArgumentException if a setting is invalid
    * @throws java.io.UncheckedIOException if the data directory cannot be read or written
    * @throws IllegalStateException if one of the {@link PlacementFiles} in the data directory is
-   *     corrupt
+   *     corrupt, or if the directory has an unsupported format or was created without a cluster
    */
   public ClusterPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this(

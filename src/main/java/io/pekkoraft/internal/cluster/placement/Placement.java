@@ -52,8 +52,8 @@ public interface Placement {
    *
    * @param groups the number of event groups, or 0 if the application does not use the journal. It
    *     must equal the number with which an existing cluster was created
-   * @param replicas the number of replicas of each group. It applies only at the first start of a
-   *     cluster
+   * @param replicas the number of replicas of each group (see {@link Placement#replicas}). It
+   *     applies only at the first start of a cluster
    * @param machine creates the state machine for a replica of an event group
    * @param timeOf searches the last entries of a peer's log for the last committed write, and
    *     returns its time in milliseconds since 1970. After a group has lost its quorum, this time
@@ -195,8 +195,9 @@ public interface Placement {
   CompletionStage<Throwable> refused();
 
   /**
-   * Returns the number of replicas that each group should have. An operator can change this number
-   * while a cluster runs.
+   * Returns the number of replicas that each group should have. The placement group may need more
+   * (see {@link PlacementTable#replicasOf}). An operator can change this number while a cluster
+   * runs.
    */
   int replicas();
 
@@ -223,7 +224,7 @@ public interface Placement {
 
   /**
    * Returns the address of the node that runs the given peer. The result is empty while that node
-   * is unknown, and without a cluster.
+   * is unknown or its process is known to have exited, and without a cluster.
    */
   Optional<Address> nodeOf(PeerId peer);
 

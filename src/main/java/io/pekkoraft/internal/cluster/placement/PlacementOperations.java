@@ -38,8 +38,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * The operations with which an operator inspects and changes the placement of replicas in a
  * cluster, such as draining a node or changing the number of replicas. They can be called on any
- * node, except for a {@linkplain #recovery recovery} of the placement group, which needs a node
- * with a data directory.
+ * node, except for a {@linkplain #recovery recovery} of the placement group and the operations of
+ * {@link FormatUpgrade}, which need a node with a data directory.
  *
  * <p>A change only updates the placement table, which records the nodes that hold the replicas of
  * each group. A Raft group called the placement group replicates the table. The placement driver,
@@ -225,9 +225,9 @@ public final class PlacementOperations {
    *
    * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node, or if the table
-   *     marks its data directory as lost, for example because the node has not responded for too
-   *     long
+   *     fails with an {@link IllegalArgumentException} if the table lists no data directory of such
+   *     a node, or marks that directory as lost, for example because the node has not responded for
+   *     too long
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placementGroup

@@ -184,8 +184,7 @@ public final class RecoveryOperations {
     // Reject the plan if a reachable data directory has a newer table. The recovered table would
     // supersede that table (see SKIPPED_VERSIONS) without containing its changes. For example, the
     // newer table may list a new group that ClusterRaft runs. The recovered table would lack that
-    // group, so the nodes
-    // would delete the group's replicas.
+    // group, so the nodes would delete the group's replicas.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }

@@ -228,10 +228,10 @@ public final class DowningNode {
    * is not committed yet, and is never adopted. A table with the same id as the current table is
    * adopted if its version is higher.
    *
-   * <p>A table with a different id comes from nodes whose stored data was deleted or restored from
-   * a backup. A node adopts such a table only if the node has never held a lease. Otherwise the
-   * node keeps the old id in its renewals. Voters that use the new table ignore these renewals, so
-   * the node's lease expires and the node shuts down.
+   * <p>A table with a different id normally comes from nodes whose stored data was deleted or
+   * restored from a backup. A node adopts such a table only if the node has never held a lease.
+   * Otherwise the node keeps the old id in its renewals. Voters that use the new table ignore these
+   * renewals, so the node's lease expires and the node shuts down.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0

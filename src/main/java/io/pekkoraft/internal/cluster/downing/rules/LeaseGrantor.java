@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * <p>The grantor also tracks which members have failed to renew their leases, and attaches these
  * {@link Findings} to each grant. Grants are recorded only in memory, so a restarted voter must
  * assume that it has just granted the longest lease to every member. Times are in nanoseconds since
- * the node started.
+ * the {@link DowningNode} was created.
  */
 final class LeaseGrantor {
   private static final long FORGET_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
@@ -73,7 +73,10 @@ final class LeaseGrantor {
     private long renewedAt;
     private long suspectedUntil;
 
-    /** The time at which the granted lease expires. From then on, the member may be evicted. */
+    /**
+     * The time from which the member may be evicted. This is normally when its granted lease
+     * expires. For a suspect that has never held a lease, see {@link LeaseGrantor#onSuspected}.
+     */
     private long dueAt;
 
     /**

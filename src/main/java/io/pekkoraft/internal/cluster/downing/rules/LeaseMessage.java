@@ -81,7 +81,8 @@ public sealed interface LeaseMessage {
    * Grant}.
    *
    * @param overdue the members that have not renewed their leases in time
-   * @param ended the members whose processes have exited
+   * @param ended the members whose processes have exited. The list is empty if the setting {@code
+   *     trust-refused-connections} is off
    * @param expired the evicted members that have had time to stop. The last lease that this voter
    *     granted to such a member has expired, and a safety margin has passed as well
    * @param uninformed the members that have not yet seen an eviction that this voter has seen

@@ -92,7 +92,7 @@ final class MemberLease {
    */
   private boolean isRefused;
 
-  /** True if {@link #onResumed} has extended the lease since the last successful renewal. */
+  /** True if {@link #onResumed} has been called since the last successful renewal. */
   private boolean hasUsedGrace;
 
   MemberLease(DowningSettings settings) {

@@ -36,7 +36,10 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
     this.trigger = trigger;
   }
 
-  /** Starts the actor. Call this method once, in an actor system that runs Pekko Cluster. */
+  /**
+   * Starts the actor, or logs a warning if gossip cannot be triggered in this version of Pekko.
+   * Call this method once, in an actor system that runs Pekko Cluster.
+   */
   public static void start(ActorSystem<?> system) {
     var trigger = GossipTrigger.of(system);
     if (trigger.isEmpty()) {

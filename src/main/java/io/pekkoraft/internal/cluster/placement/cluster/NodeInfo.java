@@ -39,7 +39,7 @@ public record NodeInfo(
      * requests until it has joined.
      */
     JOINING,
-    /** The node is unreachable and is not a member of the cluster. */
+    /** The node is unreachable and is not known to be a member of the cluster. */
     NONE,
     /** The node's last known process has been evicted (ordered to leave the cluster). */
     EVICTED,

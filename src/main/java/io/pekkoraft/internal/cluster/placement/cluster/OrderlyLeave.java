@@ -28,8 +28,8 @@ public final class OrderlyLeave {
   private static CompletionStage<Done> whenJoined(Cluster cluster) {
     var status = cluster.selfMember().status();
     var isJoining = status.equals(MemberStatus.joining()) || status.equals(MemberStatus.weaklyUp());
-    // Do not wait if a member is unreachable, because the cluster leader moves no node to Up in
-    // that state.
+    // Do not wait if a member is unreachable, because the cluster leader normally moves no node to
+    // Up in that state.
     if (!isJoining || cluster.isTerminated() || !cluster.state().getUnreachable().isEmpty()) {
       return CompletableFuture.completedFuture(Done.done());
     }

@@ -42,7 +42,7 @@ public interface PekkoCluster {
     QUORUM,
     /**
      * Any other downing provider. That provider decides which members stay in the cluster, so the
-     * library neither forms a new cluster nor downs members.
+     * placement layer does not form a new cluster, and the library does not down members.
      */
     OTHER
   }
@@ -50,8 +50,8 @@ public interface PekkoCluster {
   /**
    * Returns the implementation that uses the cluster extension of the given actor system.
    *
-   * @param role the cluster role of the nodes with a data directory, or an empty string if all
-   *     nodes have a data directory
+   * @param role the cluster role of the nodes with a data directory, or an empty string to assume
+   *     that any node may have a data directory
    */
   static PekkoCluster of(ActorSystem<?> system, String role) {
     return new ClusterAdapter(system, role);

@@ -23,7 +23,10 @@ public final class InternalGroups {
 
   private InternalGroups() {}
 
-  /** Returns a client for a group whose peers this node finds through a {@code PeerLocator}. */
+  /**
+   * Returns a client for a group whose peers this node looks up when they are needed, for example
+   * through a {@code PeerLocator}.
+   */
   public static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     return call(LOCATED, system, name, settings);
   }
@@ -33,8 +36,8 @@ public final class InternalGroups {
    * {@code ClusterRaft} runs for a state machine of the application. The library, not the
    * application, chooses the members of such a group.
    *
-   * @param whyClosed is called for each request, and returns the reason if the request must be
-   *     rejected
+   * @param whyClosed returns the reason why the group must not receive requests now, or empty if it
+   *     may. It is called repeatedly, because its result may change
    */
   public static RaftGroup placed(
       ActorSystem<?> system,

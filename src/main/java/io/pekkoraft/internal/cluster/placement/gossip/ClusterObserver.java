@@ -60,9 +60,8 @@ public final class ClusterObserver {
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
     // Keep the away times at zero unless a majority of the directories is present (see
     // isMajorityPresent for which directories count), so that the last nodes to return after an
-    // outage are not
-    // declared lost. Also keep a directory's time at zero while another node can reach the
-    // directory, because then only this node's connection has failed.
+    // outage are not declared lost. Also keep a directory's time at zero while another node can
+    // reach the directory, because then only this node's connection has failed.
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var hasMajority = PlacementRules.isMajorityPresent(table, absent);

@@ -25,8 +25,8 @@ public final class DataDirOwners {
 
   /**
    * Updates the owners from the latest reports, and returns the owner of each data directory by
-   * directory id. An unreachable owner stays the owner until its last report is forgotten, or until
-   * a reachable process reports the directory as open.
+   * directory id. An unreachable owner stays the owner as long as {@code known} contains its
+   * report, unless a reachable process reports the directory as open.
    *
    * @param known the last reports of all other nodes, including recently unreachable nodes (see
    *     {@link NodeGossip#known})

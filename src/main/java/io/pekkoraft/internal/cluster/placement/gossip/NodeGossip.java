@@ -166,7 +166,8 @@ public final class NodeGossip {
    * Records the sender's report and, if the message is a request, responds to it. A sender is a
    * <em>stranger</em> if it is not in {@code contacts} and has no placement table with the same id
    * as this node's table. (All versions of a cluster's table have the same id.) The report and the
-   * table of a stranger are not accepted, and the stranger receives only this node's report.
+   * table of a stranger are not accepted, and the stranger receives only this node's report. A
+   * sender with this node's own address is also treated as a stranger.
    *
    * @param contacts the addresses that this node already knows, such as those of the seed nodes and
    *     of the members of its Pekko Cluster

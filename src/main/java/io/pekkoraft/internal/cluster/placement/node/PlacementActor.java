@@ -554,8 +554,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /**
    * Returns the report of the oldest reachable cluster member whose cluster roles allow it to have
-   * a data directory, or empty until that member has sent a report. That member's placement table
-   * is taken to be the table that this Pekko Cluster uses.
+   * a data directory, or empty if there is no such member or its report is not available. That
+   * member's placement table is taken to be the table that this Pekko Cluster uses.
    */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()

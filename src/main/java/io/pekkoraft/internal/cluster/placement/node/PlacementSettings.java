@@ -21,9 +21,9 @@ public record PlacementSettings(String nodeName, String zone, int capacity, Dura
    * The maximum number of replicas that move to or from one node at the same time. The moves of
    * groups that run the application's own state machines are counted separately from all other
    * moves. The limit does not apply to a node that is marked as lost, but normally still applies to
-   * the nodes that receive its replicas. The limit is low because a node copies the event store
-   * data of only one incoming replica at a time, at the configured {@code copy-rate}, while the
-   * other copies wait.
+   * the nodes that receive its replicas. The limit is low because a node normally copies the event
+   * store data of only one incoming replica at a time, at the configured {@code copy-rate}, while
+   * the other copies wait.
    */
   public static final int MOVES_PER_NODE = 2;
 

@@ -48,7 +48,7 @@ final class SavedPlacement {
   /**
    * Loads the id and the saved placement of a data directory.
    *
-   * @throws java.io.UncheckedIOException if a file cannot be read
+   * @throws java.io.UncheckedIOException if a file cannot be read, or a new id cannot be written
    * @throws IllegalStateException if a file is corrupt
    */
   SavedPlacement(PlacementStorage files) {
