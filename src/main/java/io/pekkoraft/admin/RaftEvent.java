@@ -570,7 +570,8 @@ public sealed interface RaftEvent {
                 + " pekko-raft.proposals.max-command-size";
         case NOT_SERIALIZABLE ->
             "serialization failed. Let the command's class implement CborSerializable, or bind a"
-                + " serializer to it";
+                + " serializer to it. If `pekko-raft ctl status` shows that the state can't be"
+                + " serialized, correct the state's class instead";
       };
     }
 
