@@ -66,6 +66,16 @@ class GroupDeletionTest {
     start(ConfigFactory.empty());
   }
 
+  private void startWithAnotherJournal() {
+    var journal =
+        Map.of(
+            "pekko-raft.wal.journal-plugin-id",
+            PersistenceTestKitPlugin.PluginId(),
+            PersistenceTestKitPlugin.PluginId() + ".replay-filter.mode",
+            "fail");
+    start(ConfigFactory.parseMap(journal).withFallback(PersistenceTestKitPlugin.config()));
+  }
+
   @AfterEach
   void stop() {
     if (kit != null) {
@@ -137,6 +147,21 @@ class GroupDeletionTest {
   }
 
   @Test
+  @DisplayName("with another journal plugin, unnamed peers without snapshots are deleted too")
+  void unnamedPeersInAnotherJournal() throws Exception {
+    startWithAnotherJournal();
+    var group = spawn("g", PEERS);
+    addOnes(group, 3);
+    await(group.stop());
+
+    await(RaftGroup.of(kit.system(), "g", Set.of(P1)).delete());
+
+    var journal = PersistenceTestKit.create(kit.system());
+    assertThat(PEERS)
+        .allSatisfy(peer -> assertThat(journal.persistedInStorage("raft|g/" + peer)).isEmpty());
+  }
+
+  @Test
   @DisplayName(
       "a group that replaces a deleted one has higher terms and indexes, after restarts too")
   void risingTokens() throws Exception {
@@ -181,13 +206,7 @@ class GroupDeletionTest {
   @Test
   @DisplayName("the peers that an interrupted deletion has left do not start, until it is repeated")
   void interrupted() throws Exception {
-    var journal =
-        Map.of(
-            "pekko-raft.wal.journal-plugin-id",
-            PersistenceTestKitPlugin.PluginId(),
-            PersistenceTestKitPlugin.PluginId() + ".replay-filter.mode",
-            "fail");
-    start(ConfigFactory.parseMap(journal).withFallback(PersistenceTestKitPlugin.config()));
+    startWithAnotherJournal();
     var group = spawn("g", PEERS);
     addOnes(group, 3);
     await(group.stop());

@@ -91,8 +91,9 @@ public final class GroupDeletion {
 
   /**
    * Returns the peers whose data must be erased on this node. These can include peers that were
-   * removed from the group long ago but still have snapshots here, or events in the embedded
-   * journal (the built-in plugin that stores Raft logs on the local disk). This method blocks.
+   * removed from the group long ago but still have a snapshot directory here, or events in the
+   * embedded journal (the built-in plugin that stores Raft logs on the local disk). This method
+   * blocks.
    */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);

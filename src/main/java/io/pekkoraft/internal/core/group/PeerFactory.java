@@ -124,6 +124,9 @@ public final class PeerFactory {
             .networkOf(group, id, deletedGroup)
             .filtered((to, message) -> gate.maySendTo(to));
     SnapshotDirectories.get(system).register(group, id, settings);
+    if (simulated.isEmpty()) {
+      PeerStorage.makeDiscoverable(group, id, settings);
+    }
     var clock = SystemClock.of(system);
     var manualTime = LocalManualTimePeers.of(system, group, id);
     if (clock.isManual()) {

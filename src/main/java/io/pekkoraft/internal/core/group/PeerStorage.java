@@ -13,6 +13,7 @@ import io.pekkoraft.internal.core.raft.snapshotfile.FileSnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.WriteThrottle;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
@@ -191,6 +192,23 @@ public final class PeerStorage {
         .filter(id -> id.startsWith(prefix))
         .map(id -> PeerId.of(id.substring(prefix.length())))
         .toList();
+  }
+
+  /**
+   * Creates the snapshot directory of a peer that uses a journal plugin other than the embedded
+   * journal. The persistence ids in such a journal cannot be listed, so {@link GroupDeletion} finds
+   * the peer by this directory, even if the peer never takes a snapshot.
+   */
+  static void makeDiscoverable(String group, PeerId id, PeerSettings settings) {
+    if (usesEmbeddedJournal(settings)) {
+      return;
+    }
+    try {
+      DataDirectory.create(snapshotDirectory(group, id, settings));
+    } catch (IOException e) {
+      // The peer can run without the directory, and reports the problem when it needs a snapshot.
+      // A deletion reports it too, because it must write its marker into the same tree.
+    }
   }
 
   /**
