@@ -16,9 +16,9 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * Counts, by entity type, the writes of events and durable states that the application makes
  * through this library's Pekko Persistence plugins. A call that appends events to the journal
- * counts as one write, even if it contains several events. A write is counted on the node that
- * sends it. The failures and latencies are therefore those that the application sees, and the sum
- * over all nodes counts each write once. This class is thread-safe.
+ * counts as one write, even if it contains several events. Deletions are not counted. A write is
+ * counted on the node that sends it. The failures and latencies are therefore those that the
+ * application sees, and the sum over all nodes counts each write once. This class is thread-safe.
  */
 public final class EntityTraffic implements Extension {
   private static final ExtensionKey<EntityTraffic> ID =
@@ -83,7 +83,8 @@ public final class EntityTraffic implements Extension {
     /**
      * Counts a write that has just succeeded or failed.
      *
-     * @param startNanos the value of {@link System#nanoTime} when the write was sent
+     * @param startNanos the value of {@link System#nanoTime} when the plugin began to handle the
+     *     write
      */
     public void completed(long startNanos, boolean hasFailed) {
       record(Math.max(0, System.nanoTime() - startNanos), hasFailed);

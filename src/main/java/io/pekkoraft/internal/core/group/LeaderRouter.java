@@ -330,10 +330,10 @@ public final class LeaderRouter {
       var status = peers.replyOrError(from, reply, failure);
       if (status.isSuccess()) {
         callback.accept(status.getValue(), null);
+      } else {
         // Hand the failed request to the retrier on another thread. If the leader is in this actor
         // system, this code may run on the leader's thread, which must not wait for the router's
         // lock.
-      } else {
         clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }
     }

@@ -110,8 +110,8 @@ public final class SnapshotDirectories implements Extension {
 
   /**
    * Asks all running peers to take a new snapshot, so that they no longer need their older log
-   * entries. The scrub calls this method when it finds corruption in the node's write-ahead log,
-   * which stores these entries on disk.
+   * entries. The scrub calls this method when it finds corruption that it cannot repair in the
+   * node's write-ahead log, which stores these entries on disk.
    */
   public void renewAll() {
     for (var key : directories.keySet()) {

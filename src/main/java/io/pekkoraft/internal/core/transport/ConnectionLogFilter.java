@@ -16,7 +16,8 @@ import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
  * sets this class as {@code pekko.logging-filter}.
  *
  * <p>The filter recognizes these warnings by their source, the {@code log} stage of a stream.
- * Warnings from {@code log} stages in the application's own streams therefore share the same limit.
+ * Warnings from {@code log} stages in the application's own streams therefore normally share the
+ * same limit.
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /**

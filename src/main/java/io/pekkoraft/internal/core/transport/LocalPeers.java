@@ -44,7 +44,8 @@ public interface LocalPeers {
   /**
    * Returns the {@link GroupId} of the local peer's group, which distinguishes that group from
    * other groups with the same name. Returns {@link GroupId#NONE} if no peer of the group runs on
-   * this node, or if that peer is still recovering or joining.
+   * this node, or if that peer is still starting, for example while it recovers or waits to join
+   * the group.
    */
   default GroupId groupIdOf(String group) {
     return GroupId.NONE;

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * @param unknownSenders the number of messages from a node that is unknown or may not send such a
  *     message, or from an address other than the known address of the sending peer
  * @param unknownReceivers the number of messages for a peer or service that does not run on this
- *     node
+ *     node, and of requests to a peer that is about to be stopped
  * @param late the number of duplicate requests, and of replies to requests that were no longer in
  *     flight, for example because they had timed out
  * @param malformed the number of messages that could not be read, and of rejected connections

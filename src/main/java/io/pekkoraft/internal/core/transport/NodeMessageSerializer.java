@@ -242,7 +242,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
 
   /**
    * Reads the remaining bytes of a message. This method avoids {@code readAllBytes}, which would
-   * allocate an 8 KiB buffer for each message.
+   * allocate a buffer of at least 8 KiB for each message.
    */
   private static byte[] readRest(DataInputStream in) throws IOException {
     var rest = new byte[in.available()];

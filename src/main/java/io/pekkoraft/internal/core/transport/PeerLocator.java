@@ -28,8 +28,8 @@ public interface PeerLocator {
   }
 
   /**
-   * Returns true if the peer is being added to its group, is being removed from the group, or has
-   * been removed.
+   * Returns true if, according to this locator, the peer is being added to its group, is being
+   * removed from the group, or has been removed.
    */
   default boolean isMoving(String group, PeerId peer) {
     return false;

@@ -33,7 +33,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * respond with the current placement, in which the requested change may not be visible yet:
  *
  * <pre>
- *   GET  /              returns the replicas and leaders on each node, and the replicas that are
+ *   GET  (no suffix)    returns the replicas and leaders on each node, and the replicas that are
  *                       being moved
  *   POST /drain         {"node": NAME} moves all replicas of a node to other nodes
  *   POST /undrain       {"node": NAME} allows a drained node to hold replicas again

@@ -38,10 +38,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  *
  * <p>{@code GET /raft/projections} lists all projections. It does not require the admin token (a
  * shared secret under {@code pekko-raft.http}), so its response omits texts that could reveal
- * application data, such as exception messages and tags. The other routes use POST, are under
- * {@code /raft/projections/}, identify the projection by the query parameter {@code name}, and
- * require the admin token, if one is configured. Row keys are sent in the body, because they may be
- * personal data and proxies log URLs.
+ * application data, such as exception messages. The other routes use POST, are under {@code
+ * /raft/projections/}, identify the projection by the query parameter {@code name}, and require the
+ * admin token, if one is configured. Row keys are sent in the body, because they may be personal
+ * data and proxies log URLs.
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field, and
  * the typical error status or the purpose:

@@ -118,8 +118,8 @@ public final class EntityReader {
    * empty if there is no such snapshot. Snapshots can be large, so they are read one at a time. To
    * read all of them, repeat the call with the sequence number of the previous result minus one.
    *
-   * @param maxSequenceNr the inclusive upper bound. Pass {@code Long.MAX_VALUE} for the snapshot
-   *     that the entity would load when it recovers
+   * @param maxSequenceNr the inclusive upper bound. Pass {@code Long.MAX_VALUE} for the newest
+   *     snapshot, which the entity normally loads when it recovers
    */
   public CompletionStage<Optional<StoredSnapshot>> snapshot(
       String persistenceId, long maxSequenceNr) {
@@ -170,9 +170,9 @@ public final class EntityReader {
   }
 
   /**
-   * Returns a payload as JSON if it was written by one of Pekko's Jackson serializers that this
-   * node has configured, and empty otherwise. The payload's class does not have to be on the class
-   * path. Throws an unchecked exception if the payload is malformed or exceeds 32 MiB uncompressed.
+   * Returns a payload as JSON if it was written by a Jackson serializer that this node has
+   * configured, and empty otherwise. The payload's class does not have to be on the class path.
+   * Throws an unchecked exception if the payload is malformed or exceeds 32 MiB uncompressed.
    */
   public Optional<JsonNode> json(StoredPayload stored) {
     return codec.json(StoredValues.payloadOf(stored));

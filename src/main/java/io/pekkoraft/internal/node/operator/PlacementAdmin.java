@@ -111,7 +111,7 @@ public final class PlacementAdmin {
 
   /**
    * Pauses the moving of replicas and leaders in the whole cluster until {@link #resume} is called.
-   * Moves that have already started are completed.
+   * Moves that have already started continue.
    */
   public CompletionStage<Done> pause() {
     return operations.setPaused(true);

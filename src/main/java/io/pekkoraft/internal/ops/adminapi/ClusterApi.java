@@ -5,7 +5,7 @@ import java.util.Set;
 
 /**
  * The request and response bodies of the admin routes for nodes and for the placement of replicas,
- * and the error body that all routes share.
+ * and the error body that the routes normally use.
  */
 public interface ClusterApi {
   record NodeRequest(String node) {}

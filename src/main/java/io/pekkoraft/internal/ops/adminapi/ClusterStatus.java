@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 /**
  * The status of a cluster as seen from one node. The admin HTTP interface sends it to the web
  * console and to {@code pekko-raft ctl}, and the cluster's metrics are derived from it. A node or a
- * peer (a member of a Raft group) that the collecting node cannot reach counts as down. New
- * versions may add record components.
+ * peer (a member of a Raft group) that the collecting node cannot reach normally counts as down.
+ * New versions may add record components.
  *
  * <p>The event store (the replicated journal) divides its entities among Raft groups, the <em>event
  * groups</em>. A <em>machine group</em> runs an application's state machine. The <em>placement</em>

@@ -86,7 +86,7 @@ public interface EntityApi {
    * {@code text} and {@code unreadable} is present.
    *
    * @param size the size of the serialized payload in bytes
-   * @param base64 the serialized bytes, or empty if the payload is too large to be shown
+   * @param base64 the serialized bytes, or empty if they are too large to be included
    * @param json the value as JSON, if it was serialized by Jackson
    * @param text for other serializers, the {@code toString} of the deserialized value, or its
    *     elements if the value is an array

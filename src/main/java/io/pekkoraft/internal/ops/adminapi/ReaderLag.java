@@ -9,8 +9,8 @@ package io.pekkoraft.internal.ops.adminapi;
  *     Queries by persistence id or by tag are combined under the name of their kind, such as {@code
  *     events by tag}, because ids and tags may be personal data
  * @param readers the number of running queries that this record covers
- * @param lagMillis the lag of the slowest query, in milliseconds. The lag is the age of the results
- *     that the query's stream is processing or waiting for. The lag is 0 if the stream has consumed
- *     all results. Results in buffers further downstream are not counted
+ * @param lagMillis the lag of the slowest query, in milliseconds. The lag is the approximate age of
+ *     the results that the query's stream is processing or waiting for. The lag is 0 if the stream
+ *     has consumed all results. Results in buffers further downstream are not counted
  */
 public record ReaderLag(String node, String query, int readers, long lagMillis) {}

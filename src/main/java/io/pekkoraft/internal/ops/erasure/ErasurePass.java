@@ -92,9 +92,9 @@ final class ErasurePass {
   private final ErasingNode node;
 
   /**
-   * The erasure marks of the replicas that were dropped before this pass started, for example
-   * because they were removed from this node or replaced by a copy. The data of those replicas may
-   * still be in the WAL, in checkpoints or in the quarantine.
+   * The erasure marks that existed when this pass started for data outside the replicas' current
+   * databases, such as the data of a replica that was removed from this node or replaced by a copy.
+   * That data may still be in the WAL, in checkpoints or in the quarantine.
    */
   private final List<String> dropped;
 

@@ -97,8 +97,9 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
   }
 
   /**
-   * Returns the persistence ids for which the group has unfinished background work, such as
-   * removing the keys of deleted data from the database. The peer first catches up with its group.
+   * Returns the ids of the entities and projections for which the group has unfinished background
+   * work, such as removing the keys of deleted data from the database. The peer first catches up
+   * with its group.
    */
   CompletionStage<List<String>> unswept() {
     return catchUp()

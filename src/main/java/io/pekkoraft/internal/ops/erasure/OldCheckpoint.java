@@ -39,8 +39,8 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   }
 
   /**
-   * Returns the description of this checkpoint, or empty while the checkpoint is being created or
-   * deleted.
+   * Returns the description of this checkpoint, or empty if the checkpoint is still being created,
+   * is being deleted, or no longer exists.
    */
   private Optional<Checkpoint> manifest() {
     return replica.checkpoints().stream().filter(it -> it.id() == id).findFirst();

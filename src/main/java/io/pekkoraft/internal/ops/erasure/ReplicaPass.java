@@ -172,7 +172,7 @@ final class ReplicaPass {
   /**
    * Starts the next step. Call {@link #advance} when the returned future has completed.
    *
-   * @param mayRewrite false while another replica's database is being rewritten. Normally only one
+   * @param mayRewrite false while any replica's database is being rewritten. Normally only one
    *     database is rewritten at a time, because a rewrite can temporarily double the disk space
    *     that the database uses
    */

@@ -84,7 +84,7 @@ final class StatusCollector {
   /**
    * The network address and the data directory of a node.
    *
-   * @param address empty if no process of the node is known
+   * @param address empty if the address of the node is not known
    * @param dataDir empty if the status of the placement lists no data directory for the node
    */
   private record Location(Optional<Address> address, Optional<DataDir> dataDir) {}

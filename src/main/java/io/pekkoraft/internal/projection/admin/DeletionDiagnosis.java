@@ -35,8 +35,8 @@ import java.util.concurrent.CompletionStage;
  *
  * The reads may be stale, so that the status does not have to wait for a quorum.
  *
- * @param holders the counts of the held-back events, one for each projection and Raft group. Groups
- *     that have not responded are omitted
+ * @param holders the counts of the held-back events, at most one for each projection and Raft
+ *     group. Groups that have not responded are omitted
  */
 record DeletionDiagnosis(
     EventClient client, Duration timeout, CompletionStage<List<Holder>> holders) {

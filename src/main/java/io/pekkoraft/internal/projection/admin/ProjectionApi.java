@@ -82,8 +82,8 @@ public interface ProjectionApi {
    * ViewReader} instead.
    *
    * @param key the key of the row. A compound key is written as in {@code (order-7, 3)}
-   * @param value the JSON of the row if one of Pekko's Jackson serializers wrote it, and otherwise
-   *     the row's {@code toString} as a JSON string
+   * @param value the JSON of the row if a Jackson serializer wrote it, and otherwise the row's
+   *     {@code toString} as a JSON string
    * @param unreadable the reason why this node cannot deserialize the row. If a reason is present,
    *     {@code value} is JSON's null
    */

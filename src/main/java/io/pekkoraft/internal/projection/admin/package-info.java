@@ -4,7 +4,8 @@
  * ProjectionReader} reads the rows of a view and the events that a projection has skipped (passed
  * without processing them), even on a node that does not have the application's classes.
  *
- * <p>The public {@code ProjectionAdmin}, the HTTP routes and the metrics use this package.
+ * <p>The users of this package include the public {@code ProjectionAdmin}, the HTTP routes and the
+ * metrics.
  */
 @NullMarked
 package io.pekkoraft.internal.projection.admin;

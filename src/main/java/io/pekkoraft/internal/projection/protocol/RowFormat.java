@@ -16,10 +16,10 @@ import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 
 /**
- * Encodes and decodes the messages that carry the rows of a view (a set of tables that a projection
- * fills) between nodes: scan requests, pages of rows, and the {@link Transaction}s that change
- * rows. For speed, these messages have a hand-written binary format instead of CBOR, because a
- * message can contain hundreds of rows.
+ * Encodes and decodes the most frequent messages with which nodes read and change the rows of a
+ * view (a set of tables that a projection fills): scan requests, pages of rows, and the {@link
+ * Transaction}s that change rows. For speed, these messages have a hand-written binary format
+ * instead of CBOR, because a message can contain hundreds of rows.
  */
 final class RowFormat {
   private RowFormat() {}

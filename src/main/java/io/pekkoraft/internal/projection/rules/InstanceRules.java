@@ -90,10 +90,10 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
 
   /**
    * Extends the decision for a {@link Commit} (a request that stores offsets) with which an
-   * operator sets the offsets of instances.
+   * operator or the application sets the offsets of instances.
    *
    * <p>For slices that an instance has taken over, the store records how far the former owner had
-   * processed them, and the instance does not process those events again. If the operator moves the
+   * processed them, and the instance does not process those events again. If the commit moves the
    * offset backward, the returned decision also clears the former owner's progress, so that all
    * slices go back to the new offset; see {@link SliceHandover#offsetSet}. The offsets of
    * partitions of an external source, such as Kafka, have no slices and need no adjustment.

@@ -147,7 +147,7 @@ final class DroppedEntries {
     private final ActorRef<Message> self;
     private final TimerScheduler<Message> timers;
 
-    /** The highest offset that a query in the source has read. */
+    /** The highest offset that a live query in the source has read. */
     private long lastRead;
 
     /** The last offset that this actor has stored, or 0 if it has not stored an offset yet. */
@@ -335,8 +335,8 @@ final class DroppedEntries {
 
     /**
      * Returns true if the run's position ({@link #start}) is a {@link Sequence} that has reached
-     * the given offset. Also returns true if that position is an offset of a type that the
-     * application has defined, because this class cannot advance such offsets.
+     * the given offset. Also returns true if that position is neither a {@code Sequence} nor a
+     * {@link TimestampOffset}, because this class cannot advance other types of offsets.
      */
     private boolean hasArrived(long offset) {
       var start = start();

@@ -33,8 +33,8 @@ final class InstanceProgress {
   record Committed(int envelopes, List<StoredOffset> offsets) implements Event {}
 
   /**
-   * Reports that the handler has failed on an envelope, or that the source cannot deserialize an
-   * event.
+   * Reports that an envelope could not be processed, for example because the handler has failed or
+   * the source cannot deserialize the event.
    *
    * @param place a description that identifies the envelope without revealing its content
    * @param offset the offset with which an operator can skip the envelope
@@ -146,7 +146,10 @@ final class InstanceProgress {
     failedRuns = 0;
   }
 
-  /** Returns the stored offsets as the latest run last read or committed them. */
+  /**
+   * Returns the stored offsets as of the instance's last start, or as of the last commit of
+   * envelopes that the run has reported since that start.
+   */
   List<StoredOffset> offsets() {
     return offsets;
   }

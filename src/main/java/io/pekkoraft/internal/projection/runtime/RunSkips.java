@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Holds the records of the envelopes that a {@link ProjectionRun} (one execution of a projection
  * instance) has skipped, until the run commits an offset that passes those envelopes.
  *
- * <p>The event store keeps a list of skipped envelopes for operators. Each record must be added to
+ * <p>The event store keeps a list of skipped envelopes for operators. A record is normally added to
  * that list in the same commit as the offset. If the record were stored later, a crash in between
  * would hide the skip. If it were stored earlier, the next run could process an envelope that is
  * listed as skipped.

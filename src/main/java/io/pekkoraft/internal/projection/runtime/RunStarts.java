@@ -18,11 +18,13 @@ import java.util.stream.Collectors;
  * entity type.
  *
  * <p>A start is an offset in the event store, but it is not the offset at which reading begins. It
- * determines which deleted entities the projection ignores. If a whole entity is deleted at an
- * offset up to the start of a feed, the projection receives none of the entity's deleted events
- * from that feed. If the deletion comes after the start, the store keeps the events for a limited
- * time, so that the projection can still process them. The aim is that a projection processes
- * either all or none of an entity's events (see {@link SourceStarts}).
+ * determines which <em>removed</em> entities the projection ignores. The command {@code
+ * delete-entity}, for example, removes an entity, whereas a cleanup by prefix does not count as a
+ * removal. If an entity is removed at an offset up to the start of a feed, the projection receives
+ * none of the entity's deleted events from that feed. If the removal comes after the start, the
+ * store keeps the events for a limited time, so that the projection can still process them. The aim
+ * is that a projection processes either all or none of an entity's events (see {@link
+ * SourceStarts}).
  *
  * <p>A <em>build</em> is one pass of a projection over the events, which begins when the projection
  * is created or rebuilt. A start is stored once per build, so usually only the first run of a build
@@ -58,9 +60,9 @@ final class RunStarts {
    * none yet.
    *
    * <p>A new start is normally the store's current offset, so the projection ignores all entities
-   * that have been deleted so far. The start is 0 instead if results of an earlier build or of
+   * that have been removed so far. The start is 0 instead if results of an earlier build or of
    * another projection may remain in effect, for example in an external database. Those results may
-   * include some events of a deleted entity, so the build must not ignore the remaining events. See
+   * include some events of a removed entity, so the build must not ignore the remaining events. See
    * {@link SourceStarts#isFromScratch}.
    *
    * <p>Before it stores a start, this method records in the store that the projection reads the

@@ -294,8 +294,8 @@ public final class ProjectionRequests {
    * The part of a {@link Commit} that concerns the rows of a view: the reads that the store must
    * validate, and the changes to apply.
    *
-   * @param instance the key of the committing instance, or empty for an operator. The store rejects
-   *     the changes if this instance is paused
+   * @param instance the key of the committing instance, or empty for an operator or an import. The
+   *     store rejects the changes if this instance is paused
    * @param indexes the ids of the view's indexes for which the caller has computed the {@link
    *     RowChange#indexKeys index keys} of the changed rows
    * @param changes the changed rows, with at most one change per key
@@ -303,7 +303,8 @@ public final class ProjectionRequests {
    *     conflicting with those of other runs does not starve. The store records the reservation
    *     only if this commit has a conflict and the reservation's duration is not 0
    * @param version the version of the view in the application release that made the changes
-   * @param tables the names of the tables that this release declares, or empty for an operator
+   * @param tables the names of the tables that this release declares, or empty for an operator or
+   *     an import
    */
   public record Transaction(
       Optional<String> instance,

@@ -51,8 +51,8 @@ public record ViewState(
    * @param keyType the types of the parts of a key, such as {@code text+number}
    * @param lacksEvents true if a release that does not declare this table has processed events, so
    *     that the table may not reflect them
-   * @param bytes the size of the table's rows and index entries, including their keys and before
-   *     compression
+   * @param bytes the approximate size of the table's rows and index entries, including their keys
+   *     and before compression
    */
   public record Table(String name, String keyType, boolean lacksEvents, long rows, long bytes) {
     public Table(String name, String keyType) {

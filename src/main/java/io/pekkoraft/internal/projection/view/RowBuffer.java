@@ -34,8 +34,8 @@ import java.util.Set;
  */
 final class RowBuffer {
   /**
-   * Once a transaction has loaded more than this number of bytes, it loads no rows for further
-   * steps. A step that needs more rows is left to the next transaction.
+   * Once a transaction has loaded more than this number of bytes, it normally loads rows only for
+   * its first step. A later step that needs more rows is left to the next transaction.
    */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 

@@ -193,8 +193,9 @@ final class RowCodec<R> {
    * are computed from the deserialized row. {@link #encode} does the same, so that both methods
    * produce the same keys even if the serializer rounds a value. If the keys for an index cannot be
    * computed, the result instead contains a special {@linkplain RowKeys#failureKeyOf failure key},
-   * which marks that index as failed. However, this method throws if, for example, the serializer
-   * times out or an index function causes an {@code OutOfMemoryError}.
+   * which marks that index as failed unless the index already covers all rows. However, this method
+   * throws if, for example, the serializer times out or an index function causes an {@code
+   * OutOfMemoryError}.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {

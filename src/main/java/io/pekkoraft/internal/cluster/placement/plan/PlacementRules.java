@@ -368,11 +368,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // Require an away time above zero. ClusterObserver keeps that time at zero while another
-    // node reports that it can reach the directory. The directory may then still be in use and only
-    // appear to
-    // be away, for example because the driver's connection to it has failed. It therefore does not
-    // count as replaced.
+    // Require an away time above zero. ClusterObserver keeps that time at zero while another node
+    // reports that it can reach the directory. The directory may then still be in use and only
+    // appear to be away, for example because the driver's connection to it has failed. It therefore
+    // does not count as replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)

@@ -26,8 +26,8 @@ import java.util.regex.Pattern;
 final class IterationOrder {
   /**
    * Matches the names of further classes whose iteration order is unspecified, besides those with
-   * "Hash" or "Priority" in their names. A matching collection still counts as ordered if it
-   * declares an order, for example through its spliterator. The wrappers from {@code
+   * "Hash" or "Priority", but not "Linked", in their names. A matching collection still counts as
+   * ordered if it declares an order, for example through its spliterator. The wrappers from {@code
    * java.util.Collections} match, so their spliterator decides.
    */
   private static final Pattern UNSPECIFIED =

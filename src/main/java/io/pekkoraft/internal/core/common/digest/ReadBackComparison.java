@@ -427,8 +427,8 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Returns a hash of a value's content that is equal for any two values between which this class
-   * finds no difference. The hash ignores the order of elements in all containers.
+   * Returns a hash of a value's content that is normally equal for two values between which this
+   * class finds no difference. The hash ignores the order of elements in all containers.
    */
   private long hashOf(@Nullable Object value) {
     if (value != null && isIgnoredTime(value)) {

@@ -146,8 +146,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Durably creates or removes the marker that shows that a migration from another journal has not
-   * finished copying its data into the directory. {@link #requireNoMigration} checks this marker.
+   * Durably creates or removes the marker that shows that a migration from another journal into the
+   * directory has not finished. {@link #requireNoMigration} checks this marker.
    */
   public static void markMigration(Path directory, boolean isUnfinished) {
     var mark = directory.resolve(UNFINISHED_MIGRATION);
@@ -165,8 +165,7 @@ public final class DataDirectory {
   /**
    * Checks that the directory is not marked as containing an incomplete copy of another journal.
    *
-   * @throws IllegalStateException if the directory has the marker of a migration that has not
-   *     finished copying its data
+   * @throws IllegalStateException if the directory has the marker of an unfinished migration
    */
   public static void requireNoMigration(String directory) {
     if (Files.exists(Path.of(directory, UNFINISHED_MIGRATION))) {
@@ -182,9 +181,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes the working files of a finished migration. They can contain persistence ids, which may
-   * be personal data. The node's regular removal of deleted data from its files (erasure) does not
-   * cover these files.
+   * Deletes the working files that a migration has left in the directory. They can contain
+   * persistence ids, which may be personal data. The node's regular removal of deleted data from
+   * its files (erasure) does not cover these files.
    */
   public static void deleteMigrationProgress(String directory) {
     try {

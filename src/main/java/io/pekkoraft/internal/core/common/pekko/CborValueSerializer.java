@@ -101,8 +101,8 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   /**
    * Configures the mapper to preserve time zones, unless the application has set the relevant
-   * Jackson features itself. By default, Jackson reads a {@code ZonedDateTime} or an {@code
-   * OffsetDateTime} back in UTC.
+   * Jackson features in its configuration. By default, Jackson reads a {@code ZonedDateTime} or an
+   * {@code OffsetDateTime} back in UTC.
    */
   private static ObjectMapper keepingTimeZones(ObjectMapper mapper, ExtendedActorSystem system) {
     var settings =

@@ -17,8 +17,8 @@ public final class JacksonSerializers {
   private JacksonSerializers() {}
 
   /**
-   * Returns the object mapper of a serializer, or empty if the serializer is not one of Pekko's
-   * Jackson serializers.
+   * Returns the object mapper of a serializer, or empty if the serializer does not extend Pekko's
+   * {@code JacksonSerializer}.
    */
   public static Optional<ObjectMapper> mapperOf(Serializer serializer) {
     return serializer instanceof JacksonSerializer jackson

@@ -54,6 +54,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * Returns how long a peer waits before it becomes a candidate, when it assumes that its group has
    * no leader, because the group is new or the leader's process has stopped. The peers wait for
    * different times, so that an earlier candidate can win the election before the next one starts.
+   * The result does not include the {@link #priorityDelay}.
    *
    * <p>The delay is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
    * candidate, plus a random time of up to an eighth of {@code this.min}. The random time is

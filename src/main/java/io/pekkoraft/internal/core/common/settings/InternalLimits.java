@@ -44,15 +44,16 @@ import java.util.function.BiFunction;
  * @param snapshotTransfer the limits for sending a snapshot to a follower
  * @param pinBytes the maximum number of bytes of log entries that a leader keeps in addition to
  *     {@code snapshots.keep-size} for a follower that is receiving a snapshot
- * @param removalNoticeHeartbeats the number of heartbeats with which a leader notifies a peer that
- *     it has been removed
+ * @param removalNoticeHeartbeats the maximum number of heartbeats with which a leader notifies a
+ *     peer that its removal has been committed
  * @param catchUpTimeout how long a new voter may make no progress before the membership change is
  *     rejected
  * @param sessions the limits of client sessions: when they expire, and how many commands of a
  *     session may be in flight
  * @param clientMaxInFlight the maximum number of commands that a session's client has in flight
  * @param clientMaxPending the maximum number of unanswered requests at a session's client
- * @param clientResendAfter how long a client waits for a peer's reply before it resends the request
+ * @param clientResendAfter how long a client waits for a peer's reply before it resends a request
+ *     that is safe to repeat
  * @param clientStartTimeout how long requests wait for the first leader of a group that has just
  *     been spawned, in addition to {@code client.timeout}. The extra time is needed because the
  *     peers must first open their journals, and a new group waits for all its nodes
@@ -69,8 +70,8 @@ import java.util.function.BiFunction;
  *     the check
  * @param maxTimeoutExtension the maximum factor by which the election timeout is extended when an
  *     overloaded host delays messages or timers
- * @param restartBackoff the delay before a failed peer is restarted, or before applying an entry is
- *     retried
+ * @param restartBackoff the delay before a failed peer or a failed {@code LeaderActor} is
+ *     restarted, or before applying an entry is retried
  * @param node the limits that apply to a whole actor system
  */
 public record InternalLimits(

@@ -14,7 +14,8 @@ import java.util.function.DoubleSupplier;
  * <p>The <em>applied entries</em> are the entries that the peer has applied since its last
  * snapshot. A snapshot is due when they reach both {@code minEntries} and one of the two thresholds
  * that {@code maxEntries} and {@code maxBytes} define. Each peer multiplies both thresholds by its
- * own {@link #intervalFactor}, so that the peers take their snapshots at different times.
+ * own {@link #intervalFactor}, so that the peers take their snapshots at different times. A peer
+ * also takes snapshots regardless of this policy, for example at an operator's request.
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
  *     minEntries}. If the last snapshot is larger than 1 MiB, the threshold is this number of

@@ -8,7 +8,7 @@ import java.util.Locale;
  * be disabled in production, which is where rare orders of events occur.
  *
  * <p>A {@link Violation} stops the component whose in-memory state can no longer be trusted, and
- * the component restarts from its stored state:
+ * the component restarts from its stored state. For example:
  *
  * <ul>
  *   <li>A Raft peer stops and recovers from its journal.

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.core.common.util;
 import java.util.List;
 
 /**
- * The dependencies that may be missing from an application's class path: the Pekko modules, the
- * libraries that only some features need, and the libraries that an application can exclude.
- * Calling {@link #requireFor} before a dependency is used produces an error message that names the
- * missing artifact.
+ * Dependencies that may be missing from an application's class path: Pekko modules, libraries that
+ * only some features need, and libraries that an application can exclude. Calling {@link
+ * #requireFor} before a dependency is used produces an error message that names the missing
+ * artifact.
  */
 public enum OptionalDependency {
   ACTOR_TYPED(SupportedStack.pekkoModule("actor-typed"), "org.apache.pekko.actor.typed.Behavior"),

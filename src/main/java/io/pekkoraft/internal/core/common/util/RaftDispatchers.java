@@ -28,8 +28,8 @@ public final class RaftDispatchers {
       DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
 
   /**
-   * The dispatcher for actors that serve the application's streams and must not compete with peers
-   * for threads.
+   * The dispatcher for the application's callbacks, and for actors that serve the application's
+   * streams and must not compete with peers for threads.
    */
   public static final DispatcherSelector CLIENTS =
       DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");

@@ -28,9 +28,10 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Converts records to and from JSON, for the files of backups, including the continuous backup (the
- * archive), and for the admin interface. Ids, terms and indexes are written as plain values, times
- * in ISO 8601 format, durations as milliseconds, and an empty {@code Optional} as {@code null}.
+ * Converts records to and from JSON, for example for the files of backups, including the continuous
+ * backup (the archive), and for the admin interface. Ids, terms and indexes are written as plain
+ * values, times in ISO 8601 format, durations as milliseconds, and an empty {@code Optional} as
+ * {@code null}.
  *
  * <p>When reading, unknown fields are ignored, because a newer version may have added them. A known
  * field may be missing only if its component is a primitive or an {@code Optional}, or is annotated

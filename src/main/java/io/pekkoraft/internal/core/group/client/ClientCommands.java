@@ -69,7 +69,7 @@ final class ClientCommands {
 
   /**
    * Assigns serial numbers to waiting commands as far as possible, and sends the commands that may
-   * be sent now. Called after each reply and each timer tick.
+   * be sent now. Called after each new command, each reply and each timer tick.
    */
   void sendDue() {
     numberWaiting();

@@ -226,8 +226,8 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Returns the peer to which the last attempt was sent if that attempt is still in flight, and
-   * otherwise empty.
+   * Returns the peer to which the last attempt was sent. Returns empty if no attempt has been sent,
+   * or if the last attempt has failed or was abandoned in favor of a retry.
    */
   Optional<PeerId> asked() {
     return asked;

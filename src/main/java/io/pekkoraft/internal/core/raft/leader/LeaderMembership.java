@@ -52,7 +52,8 @@ public final class LeaderMembership implements KnownPeers {
   /**
    * The number of slow catch-up rounds after which the leader rejects a new voter, as in thesis
    * §4.2.1. A catch-up round replicates the log as it was when the round started, and is slow if it
-   * takes longer than an election timeout.
+   * takes longer than an election timeout. A restart of a snapshot transfer also counts as a slow
+   * round.
    */
   private static final int MAX_CATCH_UP_ROUNDS = 10;
 

@@ -36,9 +36,9 @@ final class LeaderRetention {
   private final SortedMap<PeerId, Progress> followers;
 
   /**
-   * For each follower that is catching up from a snapshot, the index after which the journal
-   * retains the entries for that follower. Without these entries the follower would need another
-   * snapshot, and might never catch up.
+   * For each follower that is catching up from a snapshot and has a {@linkplain #pin pin}, the
+   * index after which the journal retains the entries for that follower. Without these entries the
+   * follower would need another snapshot, and might never catch up.
    */
   private final SortedMap<PeerId, LogIndex> pins = new TreeMap<>();
 

@@ -143,8 +143,8 @@ public final class Replicator {
 
   /**
    * Appends an entry to the in-memory log and to the current batch, and returns the entry's index.
-   * The batch is sent when the peer handles the {@code Flush} message that it sends to itself
-   * ({@link PeerContext#requestFlush}), or as soon as the batch is full.
+   * The batch is sent as soon as it is full, and at the latest when the peer handles the {@code
+   * Flush} message that it sends to itself ({@link PeerContext#requestFlush}).
    */
   public LogIndex append(LogEntry entry) {
     Invariant.check(

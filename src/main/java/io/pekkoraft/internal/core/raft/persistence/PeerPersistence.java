@@ -75,8 +75,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   /**
    * Writes {@code events} atomically.
    *
-   * @param lastEventNumber the number that the {@link PeerEventWriter} assigned to the last of
-   *     these events. The {@link Stored} reply repeats this number
+   * @param lastEventNumber identifies the write in the {@link Stored} reply. A {@link
+   *     PeerEventWriter} passes the number that it assigned to the last of these events
    */
   public record Write(long lastEventNumber, List<PeerEvent> events) implements Command {}
 

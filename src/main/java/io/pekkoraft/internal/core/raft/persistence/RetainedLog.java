@@ -31,7 +31,7 @@ import java.util.TreeMap;
  * <pre>
  *            floor                 base                 last
  *   ───────────┤├───────────────────┤├───────────────────┤
- *     deleted     in the journal       also in memory
+ *     deleted     in the journal    normally also in memory
  * </pre>
  */
 final class RetainedLog {

@@ -328,8 +328,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Computes the digest of a state and sends the result to the peer. An error is only logged and
-   * results in an empty digest, because the digest is used only to detect state divergence.
+   * Computes the digest of a state and sends the result to the peer. An exception is only logged
+   * and results in an empty digest, because the digest is used only to detect state divergence.
    */
   private Behavior<Command> onDigest(Digest request) {
     var digest = OptionalLong.empty();

@@ -88,8 +88,8 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Formation {}
 
   /**
-   * Makes the receiver a peer of the sender's group, unless the receiver already belongs to a
-   * group.
+   * Admits the receiver as a peer of the sender's group. The receiver ignores the message if it
+   * already belongs to a group, or knows that the sender has since lost its disk.
    *
    * @param incarnation the incarnation of the intended receiver. A peer with a different
    *     incarnation ignores the message

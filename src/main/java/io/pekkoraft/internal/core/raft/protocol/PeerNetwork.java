@@ -30,8 +30,8 @@ public interface PeerNetwork {
   /**
    * Returns the id of a former group with the same name that was deleted on this node, but that
    * other nodes may still be running. The peer uses the id to recognize messages from that former
-   * group. Returns {@link GroupId#NONE} if there is no such group, or if this peer is not a
-   * founding member (one of the peers with which a group is first started).
+   * group. Returns {@link GroupId#NONE} if there is no such group, if its id is unknown, or if this
+   * peer is not a founding member (one of the peers with which a group is first started).
    */
   default GroupId deletedGroup() {
     return GroupId.NONE;

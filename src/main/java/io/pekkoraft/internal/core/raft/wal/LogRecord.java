@@ -18,10 +18,10 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
     EVENT,
 
     /**
-     * A marker that is stored instead of an event that the journal rejected, because this event or
-     * another event of the same atomic write could not be serialized. The persistent actor has
-     * already used the event's sequence number, so without this marker a replay would report the
-     * event as lost.
+     * A marker that is stored instead of an event that the journal rejected, for example because
+     * this event or another event of the same atomic write could not be serialized. The persistent
+     * actor has already used the event's sequence number, so without this marker a replay would
+     * report the event as lost.
      */
     REJECTED,
 

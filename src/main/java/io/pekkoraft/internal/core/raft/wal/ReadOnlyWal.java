@@ -60,8 +60,8 @@ public final class ReadOnlyWal implements AutoCloseable {
   /**
    * Opens a journal directory, and scans the segment files of its log to index the events.
    *
-   * @throws WalException.NotOpened if the directory has no journal or is in use, or if a file
-   *     cannot be read
+   * @throws WalException.NotOpened if the directory has no journal, has an unsupported format or is
+   *     in use, or if a file cannot be read
    */
   public static ReadOnlyWal open(Path directory) {
     LogScan.requireSupportedFormat(directory);

@@ -31,7 +31,7 @@ final class ReopeningWal implements AutoCloseable {
      *
      * @param failed the failed WAL that the new instance replaces, or empty if the WAL is being
      *     opened for the first time
-     * @param onFailure the callback that the new WAL calls when a write fails
+     * @param onFailure the callback that the new WAL calls when it fails, for example in a write
      */
     Wal open(Optional<Wal> failed, Consumer<WalException.Failed> onFailure);
   }
@@ -54,7 +54,7 @@ final class ReopeningWal implements AutoCloseable {
    *     executor
    * @param backoff the minimum time from the start of a failed attempt to reopen the WAL until the
    *     next attempt
-   * @param onError called when a write or an attempt to reopen the WAL fails
+   * @param onError called when the WAL fails, or when an attempt to reopen it fails
    */
   ReopeningWal(Opener opener, Executor readers, Duration backoff, Consumer<WalException> onError) {
     this.opener = opener;

@@ -14,12 +14,12 @@ import java.util.function.Consumer;
  * the disk ({@link #eraseDeleted}), and return unused space to the file system ({@link
  * #freeSpace}).
  *
- * <p>A record is <em>needed</em> if it holds an event that has not been deleted, or marks the last
- * deleted event of its persistence id ({@link LogRecord.Kind#DELETION}). Once a record has been
- * copied, only the copy is needed. All three operations copy the records that are still needed from
- * a <em>sealed</em> segment (any segment except the newest) to the end of the log, so that the old
- * file can be removed. A corrupt segment can therefore be repaired only if its needed records are
- * still readable.
+ * <p>A record is <em>needed</em> if it holds an event or a rejection marker that has not been
+ * deleted, or marks the last deleted event of its persistence id ({@link LogRecord.Kind#DELETION}).
+ * Once a record has been copied, only the copy is needed. All three operations copy the records
+ * that are still needed from a <em>sealed</em> segment (any segment except the newest) to the end
+ * of the log, so that the old file can be removed. A corrupt segment can therefore be repaired only
+ * if its needed records are still readable.
  */
 record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   /**

@@ -34,10 +34,10 @@ final class WalSegment {
   private final Header header;
 
   /**
-   * The total size in bytes of this segment's records that are still needed. These are the events
-   * that have not been deleted, and the latest deletion record of each persistence id. A record
-   * that has been copied to a newer segment no longer counts here (see {@link SegmentedLog}). The
-   * value is changed only while the monitor of the {@link EventIndex} is held.
+   * The total size in bytes of this segment's records that are still needed. These are mainly the
+   * events that have not been deleted, and the latest deletion record of each persistence id. A
+   * record that has been copied to a newer segment no longer counts here (see {@link
+   * SegmentedLog}). The value is changed only while the monitor of the {@link EventIndex} is held.
    */
   private volatile long neededBytes;
 
@@ -107,7 +107,8 @@ final class WalSegment {
 
   /**
    * Moves the end of this segment to the given file offset. All batches before that offset must be
-   * on disk.
+   * on disk, except while the log is being opened: {@link SegmentedLog} then writes the last batch
+   * again if that batch may not have been synced.
    */
   void extendTo(int offset) {
     end = start() + offset;

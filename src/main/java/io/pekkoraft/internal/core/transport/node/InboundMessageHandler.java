@@ -68,7 +68,7 @@ final class InboundMessageHandler {
    * {@link #serve}.
    *
    * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
-   *     and send requests
+   *     and send all kinds of requests
    */
   InboundMessageHandler(
       PeerAddresses peerAddresses,

@@ -62,7 +62,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     /**
      * The time of the last warning about a slow actor, according to {@link System#nanoTime}. The
      * initial value is the time at which this executor was created, which suppresses warnings in
-     * the first minute. Actors are slow during that time because the JVM is still loading their
+     * the first minute. Actors can be slow during that time because the JVM is still loading their
      * classes.
      */
     private final AtomicLong lastWarningNanos = new AtomicLong(System.nanoTime());

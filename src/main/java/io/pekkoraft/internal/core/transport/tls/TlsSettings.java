@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param files this node's certificate, its private key and the trusted authorities
  * @param http whether the library's HTTP server for administration and monitoring uses TLS and
  *     requires client certificates
- * @param betweenNodes whether nodes communicate over TLS with these files
+ * @param betweenNodes whether nodes are required to communicate over TLS with these files
  * @param reloadInterval the time after which the files are read again
  */
 public record TlsSettings(

@@ -73,8 +73,8 @@ public record StaggeredElection(
 
   /**
    * Returns the position of {@code self} in the order of candidates, that is, how many of {@code
-   * eligibleVoters} become candidates before it. If {@code self} is not eligible, returns the
-   * number of eligible voters.
+   * eligibleVoters} become candidates before it if all have the same priority. If {@code self} is
+   * not eligible, returns the number of eligible voters.
    *
    * @param eligibleVoters the voters, except for the former leader if it is down
    */

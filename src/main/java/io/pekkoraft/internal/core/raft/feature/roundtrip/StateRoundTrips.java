@@ -68,8 +68,8 @@ public final class StateRoundTrips implements PeerFeature {
   private long stateBytes;
 
   /**
-   * The snapshot that is expected to check a state that is too large for a check in memory; null if
-   * the peer is not waiting for such a snapshot.
+   * The snapshot that is expected to check a state that could not be checked in memory; null if the
+   * peer is not waiting for such a snapshot.
    */
   private @Nullable AwaitedSnapshot awaited;
 

@@ -106,8 +106,9 @@ public final class LeaderTimers implements PeerFeature {
   }
 
   /**
-   * Fires the timers that are due. If timers are pending but none is due, this method normally
-   * schedules the next check, and appends a timestamp entry when necessary.
+   * Fires the timers that are due, unless the leader has to wait, for example for a leadership
+   * transfer. If timers are pending but none is due, this method normally schedules the next check,
+   * and appends a timestamp entry when necessary.
    */
   private void check() {
     var timers = applier.runtime().timers();

@@ -77,9 +77,9 @@ public final class LeaderVersion implements PeerFeature {
    * Returns whether the log still begins directly after {@code start}, and all of its entries are
    * no-ops.
    *
-   * @param start the index that precedes the group's first entry. It can be above 0 if the group
-   *     was restored from a backup, for example, or must not repeat the indexes of an earlier group
-   *     with the same name
+   * @param start the group's {@code restoredAt} index, which normally precedes its first entry. It
+   *     can be above 0 if the group was restored from a backup, for example, or must not repeat the
+   *     indexes of an earlier group with the same name
    */
   private static boolean hasOnlyNoOps(RaftLog log, LogIndex start) {
     return log.base().index().equals(start)

@@ -9,17 +9,17 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
 /**
  * The replicated state that the library maintains on behalf of a state machine, apart from the
- * client sessions: the group's time, the pending timers (commands that are scheduled for later) and
- * the state machine version. The {@link Applier} updates this state as it applies entries, and
- * snapshots store it next to the application's state. Instances are immutable.
+ * client sessions. It includes the group's time, the pending timers (commands that are scheduled
+ * for later) and the state machine version. The {@link Applier} updates this state as it applies
+ * entries, and snapshots store it next to the application's state. Instances are immutable.
  *
  * @param stamp the timestamp of the last applied entry
  * @param sessionMillis the time for which the log shows that the group has had a leader, in
  *     milliseconds, as measured by the leaders' monotonic clocks. Session expiry is based on this
  *     time, because a client cannot keep its session alive while there is no leader
  * @param version the version of the state machine under which commands are currently applied
- * @param restoredAt the index at which the group last started over, for example after a restore
- *     from a backup or a recovery from a lost quorum, or 0 if it never has (see {@link
+ * @param restoredAt normally the index at which the group last started over, for example after a
+ *     restore from a backup or a recovery from a lost quorum, or 0 if it never has (see {@link
  *     CommandContext#restoredAt()})
  * @param lastPublished the index of the last command that published values to subscribers, or 0 if
  *     there is no such command

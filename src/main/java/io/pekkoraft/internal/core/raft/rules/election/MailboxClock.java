@@ -5,11 +5,11 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * A clock for timeouts that decide whether another peer or node has stopped responding. The clock
- * stops while the actor that owns it is busy, paused or short of CPU time, because messages from
- * the other side may be waiting unread in the actor's mailbox during that time. With an ordinary
- * clock, for example, a follower could conclude after a long garbage collection pause that its
- * healthy leader has failed.
+ * A clock for timeouts that decide whether a peer, a node or a disk has stopped responding. The
+ * clock stops while the actor that owns it is busy, paused or short of CPU time, because messages
+ * from the other side may be waiting unread in the actor's mailbox during that time. With an
+ * ordinary clock, for example, a follower could conclude after a long garbage collection pause that
+ * its healthy leader has failed.
  *
  * <p>The clock detects such a stall from the lateness of a timer, which the actor reports through
  * {@link #timerSet} and {@link #timerFired}. The clock follows the monotonic clock until the timer

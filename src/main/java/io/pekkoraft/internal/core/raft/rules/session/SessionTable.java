@@ -29,8 +29,8 @@ import java.util.Map;
  *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
  * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
- * used sessions expire. Session ids are never reused, so later commands of an expired session are
- * rejected as expired.
+ * used sessions expire. In practice, session ids are not reused, so later commands of an expired
+ * session are rejected as expired.
  *
  * <p>The size of a reply depends on the serializers, which may change between two replays of the
  * log. That size must not decide whether a session expires, because the session's later commands
