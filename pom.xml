@@ -32,7 +32,7 @@
   </scm>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
     <project.build.outputTimestamp>2027-01-05T00:00:00Z</project.build.outputTimestamp>
@@ -46,23 +46,23 @@
 
     <pekko.version>1.7.0</pekko.version>
     <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
-    <netty.version>4.1.135.Final</netty.version>
-    <netty-4.2.version>4.2.21.Final</netty-4.2.version>
+    <netty.version>4.1.142.Final</netty.version>
+    <netty-4.2.version>4.2.22.Final</netty-4.2.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <cassandra-driver.version>4.19.4</cassandra-driver.version>
     <pekko-persistence-cassandra.version>1.1.0</pekko-persistence-cassandra.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
-    <postgresql.version>42.7.13</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.5.18</logback.version>
-    <pcollections.version>4.0.2</pcollections.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <logback.version>1.6.10</logback.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <picocli.version>4.7.7</picocli.version>
-    <micrometer.version>1.16.8</micrometer.version>
-    <pekko-management.version>1.1.1</pekko-management.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <pekko-management.version>1.2.1</pekko-management.version>
 
     <maven.test.skip>false</maven.test.skip>
     <!-- mvn test leaves out the tests with this tag, and mvn verify runs them afterwards. -->
@@ -89,14 +89,14 @@
     <tests.timeout-minutes>10</tests.timeout-minutes>
     <!-- The option for JaCoCo's agent, which only the search sets. -->
     <tests.agent/>
-    <junit.version>5.13.4</junit.version>
-    <assertj.version>3.27.4</assertj.version>
-    <archunit.version>1.4.1</archunit.version>
-    <opentelemetry.version>1.56.0</opentelemetry.version>
-    <selenium.version>4.39.0</selenium.version>
-    <snakeyaml.version>2.4</snakeyaml.version>
-    <mariadb.version>3.5.6</mariadb.version>
-    <h2.version>2.3.232</h2.version>
+    <junit.version>5.14.5</junit.version>
+    <assertj.version>3.27.7</assertj.version>
+    <archunit.version>1.5.1</archunit.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <selenium.version>4.55.0</selenium.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
+    <mariadb.version>4.0.0</mariadb.version>
+    <h2.version>2.6.260</h2.version>
     <lincheck.version>3.7</lincheck.version>
   </properties>
 
@@ -488,7 +488,7 @@
       <properties>
         <exec.executable>${java.home}/bin/java</exec.executable>
         <!-- The optimizing compiler would take half of the processor time of the start. -->
-        <exec.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Xms512m -classpath %classpath ${exec.mainClass} demo --sharding --data target/demo</exec.args>
+        <exec.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Xms512m -classpath %classpath ${exec.mainClass} demo --sharding --data target/demo</exec.args>
       </properties>
       <build>
         <defaultGoal>compile exec:exec</defaultGoal>
@@ -571,7 +571,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.13</version>
+            <version>0.8.16</version>
             <configuration>
               <propertyName>tests.agent</propertyName>
               <append>false</append>
@@ -683,7 +683,7 @@
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
+            <version>1.1.0</version>
             <configuration>
               <oldVersion>
                 <file><path>${api.baseline}</path></file>
@@ -746,14 +746,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
-                <requireMavenVersion><version>[3.8,)</version></requireMavenVersion>
+                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
               </rules>
             </configuration>
           </execution>
@@ -762,12 +762,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.0</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -796,10 +796,10 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.3</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
-          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
+          <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
           <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
@@ -899,7 +899,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <!-- SocketsTest also runs nodes on the Netty that an application may bring. -->
@@ -968,7 +968,7 @@
                 <artifactItem><groupId>com.typesafe</groupId><artifactId>ssl-config-core_2.13</artifactId><version>0.4.3</version></artifactItem>
                 <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-java8-compat_2.13</artifactId><version>1.0.0</version></artifactItem>
                 <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-collection-compat_2.13</artifactId><version>2.0.0</version></artifactItem>
-                <artifactItem><groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>9.4.0</version></artifactItem>
+                <artifactItem><groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>26.10.0</version></artifactItem>
               </artifactItems>
             </configuration>
           </execution>
@@ -993,7 +993,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <!-- Otherwise the jar of the previous build would be used, from which the shade plugin has removed classes. -->
           <forceCreation>true</forceCreation>
@@ -1093,6 +1093,8 @@
                     <Implementation-Title>Pekko Raft</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
                     <Multi-Release>true</Multi-Release>
+                    <!-- RocksDB and Netty load native libraries. -->
+                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                   </manifestEntries>
                 </transformer>
               </transformers>
@@ -1122,7 +1124,7 @@
         <!-- One jar with the sources of the library and of its test kit, from which IDEs show the Javadoc. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <goals><goal>jar-no-fork</goal></goals>
@@ -1135,7 +1137,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.11.2</version>
+        <version>3.12.0</version>
         <configuration>
           <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.tool:io.pekkoraft.tool.*</excludePackageNames>
           <doclint>all,-missing</doclint>
@@ -1150,16 +1152,16 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.1</version>
+        <version>3.8.1</version>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>2.44.5</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <googleJavaFormat>
-              <version>1.28.0</version>
+              <version>2.0.0</version>
               <reflowLongStrings>true</reflowLongStrings>
             </googleJavaFormat>
             <formatAnnotations/>

@@ -26,14 +26,14 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
     <pekko-raft.version>0.4.0</pekko-raft.version>
     <pekko.version>1.7.0</pekko.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
-    <pcollections.version>4.0.2</pcollections.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <sofajraft.version>1.4.1</sofajraft.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <microraft.version>0.7</microraft.version>
@@ -44,10 +44,10 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jfreechart.version>1.5.6</jfreechart.version>
     <picocli.version>4.7.7</picocli.version>
-    <slf4j.version>2.0.16</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <jmh.version>1.37</jmh.version>
-    <junit.version>5.13.4</junit.version>
-    <assertj.version>3.27.4</assertj.version>
+    <junit.version>5.14.5</junit.version>
+    <assertj.version>3.27.7</assertj.version>
   </properties>
 
   <dependencyManagement>
@@ -81,12 +81,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.3</version>
+          <version>3.7.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -94,7 +94,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.0</version>
+        <version>3.16.0</version>
         <configuration>
           <showWarnings>true</showWarnings>
           <compilerArgs>
@@ -124,11 +124,11 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>2.44.5</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <googleJavaFormat>
-              <version>1.28.0</version>
+              <version>2.0.0</version>
               <reflowLongStrings>true</reflowLongStrings>
             </googleJavaFormat>
           </java>

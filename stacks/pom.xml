@@ -7,22 +7,22 @@
   <version>0.4.0</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <pekko-raft.version>${project.version}</pekko-raft.version>
     <row>default</row>
     <pekko>1.7.0</pekko>
     <scala>2.13</scala>
-    <scala-compiler>2.13.15</scala-compiler>
+    <scala-compiler>2.13.18</scala-compiler>
     <!-- The sources that this compiler can't read. -->
     <other-scala>**/Account.scala</other-scala>
     <other-idioms>**/Scala3Idioms.scala</other-idioms>
-    <kotlin>2.1.0</kotlin>
+    <kotlin>2.5.0</kotlin>
     <projection>1.0.0</projection>
     <optional-package>none</optional-package>
-    <slf4j>2.0.17</slf4j>
-    <spring-boot>3.5.16</spring-boot>
-    <play>3.0.10</play>
+    <slf4j>2.0.20</slf4j>
+    <spring-boot>4.2.1</spring-boot>
+    <play>3.0.12</play>
     <launcher>Plain</launcher>
   </properties>
 
@@ -36,7 +36,7 @@
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
-      <version>11.8.1</version>
+      <version>11.14.0</version>
     </dependency>
 
     <dependency>
@@ -63,7 +63,7 @@
       <!-- For Linkage. -->
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm-commons</artifactId>
-      <version>9.8</version>
+      <version>9.11.1</version>
     </dependency>
   </dependencies>
 
@@ -75,7 +75,7 @@
           <plugin>
             <groupId>net.alchim31.maven</groupId>
             <artifactId>scala-maven-plugin</artifactId>
-            <version>4.9.5</version>
+            <version>4.10.3</version>
             <configuration>
               <scalaVersion>${scala-compiler}</scalaVersion>
               <excludes><exclude>${other-scala}</exclude><exclude>${other-idioms}</exclude></excludes>
@@ -94,7 +94,7 @@
       <id>scala-3</id>
       <properties>
         <scala>3</scala>
-        <scala-compiler>3.3.4</scala-compiler>
+        <scala-compiler>3.3.9</scala-compiler>
         <other-scala>**/NamedArguments.scala</other-scala>
         <other-idioms>none</other-idioms>
       </properties>
@@ -122,7 +122,7 @@
             <version>${kotlin}</version>
             <configuration>
               <sourceDirs><sourceDir>src/main/kotlin</sourceDir></sourceDirs>
-              <jvmTarget>17</jvmTarget>
+              <jvmTarget>25</jvmTarget>
             </configuration>
             <executions>
               <execution><goals><goal>compile</goal></goals></execution>
@@ -162,7 +162,7 @@
         <dependency>
           <groupId>org.postgresql</groupId>
           <artifactId>r2dbc-postgresql</artifactId>
-          <version>1.0.7.RELEASE</version>
+          <version>1.1.4.RELEASE</version>
         </dependency>
       </dependencies>
     </profile>
@@ -172,7 +172,7 @@
         <dependency>
           <groupId>io.netty</groupId>
           <artifactId>netty-handler</artifactId>
-          <version>4.2.21.Final</version>
+          <version>4.2.22.Final</version>
         </dependency>
       </dependencies>
     </profile>
@@ -256,11 +256,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.0</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <includes>
@@ -272,11 +272,11 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <configuration><outputFile>${project.build.directory}/classpath</outputFile></configuration>
       </plugin>
     </plugins>

@@ -16,8 +16,15 @@ import java.util.Optional;
  * startup time.
  */
 public record Cassandra(int port, Optional<Process> process) implements AutoCloseable {
-  private static final Path JARS =
-      Path.of(System.getProperty("user.home"), ".cache", "pekko-raft", "cassandra-5.0.9");
+  private static final Path CACHE =
+      Path.of(System.getProperty("user.home"), ".cache", "pekko-raft");
+  private static final Path JARS = CACHE.resolve("cassandra-5.0.9");
+
+  /** The Java runtime of the server, because Cassandra 5.0 supports only Java 11 and 17. */
+  private static final Path JAVA = CACHE.resolve("java-17/bin/java");
+
+  private static final String INSTALL_JAVA =
+      "micromamba create -p " + CACHE.resolve("java-17") + " -c conda-forge openjdk=17";
 
   private static final String OPENED_PACKAGES =
       "java.io java.nio java.lang java.lang.reflect java.util java.util.concurrent"
@@ -76,6 +83,7 @@ public record Cassandra(int port, Optional<Process> process) implements AutoClos
             "-Dcassandra.unsafesystem=true",
             "-Dcassandra.test.flush_local_schema_changes=false",
             "-Dorg.apache.cassandra.disable_mbean_registration=true");
+    command.set(0, Programs.requireFile(JAVA, INSTALL_JAVA).toString());
     for (var name : OPENED_PACKAGES.split(" ")) {
       command.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
     }

@@ -14,6 +14,9 @@ public final class ChildJvm {
 
   private static final List<String> OPTIONS =
       List.of(
+          "--enable-native-access=ALL-UNNAMED",
+          // The property, unlike the option, is also accepted by the older Java of Cassandra.
+          "-Dsun.misc.unsafe.memory.access=allow",
           "-XX:TieredStopAtLevel=1",
           "-XX:+UseSerialGC",
           "-XX:MetaspaceSize=128m",
@@ -21,9 +24,7 @@ public final class ChildJvm {
           "-XX:+UseTransparentHugePages",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-BytecodeVerificationRemote",
-          "-XX:-UsePerfData",
-          // On two cores, Pekko's ask would otherwise start a thread for each reply.
-          "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
+          "-XX:-UsePerfData");
 
   private ChildJvm() {}
 

@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -44,17 +44,36 @@ final class DeterministicJdk {
     var field = field(CompletableFuture.class, "ASYNC_POOL");
     var base = callUnsafe("staticFieldBase", field);
     var offset = (long) callUnsafe("staticFieldOffset", field);
-    var original = (Executor) callUnsafe("getObject", base, offset);
-    Executor routed =
-        task -> {
-          var node = World.currentNode();
-          if (node == null) {
-            original.execute(task);
-          } else {
-            node.execute(task);
-          }
-        };
-    callUnsafe("putObjectVolatile", base, offset, routed);
+    // Unsafe does not check the type of the value, and a value of another type would corrupt
+    // memory.
+    if (!field.getType().isAssignableFrom(RoutingPool.class)) {
+      throw new IllegalStateException(
+          "This JDK's CompletableFuture has a pool that simulations can't replace. Use JDK 25.");
+    }
+    var original = (ForkJoinPool) callUnsafe("getObject", base, offset);
+    callUnsafe("putObjectVolatile", base, offset, new RoutingPool(original));
+  }
+
+  /**
+   * The replacement for the default pool of {@code CompletableFuture}. It must be a {@code
+   * ForkJoinPool}, because {@code CompletableFuture} also schedules its timeouts on that pool.
+   */
+  private static final class RoutingPool extends ForkJoinPool {
+    private final ForkJoinPool original;
+
+    RoutingPool(ForkJoinPool original) {
+      this.original = original;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      var node = World.currentNode();
+      if (node == null) {
+        original.execute(task);
+      } else {
+        node.execute(task);
+      }
+    }
   }
 
   static Field field(Class<?> type, String name) {
@@ -62,7 +81,7 @@ final class DeterministicJdk {
       return type.getDeclaredField(name);
     } catch (NoSuchFieldException e) {
       throw new IllegalStateException(
-          "This JDK has no field %s.%s, which simulations need. Use JDK 17."
+          "This JDK has no field %s.%s, which simulations need. Use JDK 25."
               .formatted(type.getName(), name),
           e);
     }
@@ -78,7 +97,7 @@ final class DeterministicJdk {
       field.setAccessible(true);
       return field.get(null);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("Simulations can't access sun.misc.Unsafe. Use JDK 17.", e);
+      throw new IllegalStateException("Simulations can't access sun.misc.Unsafe. Use JDK 25.", e);
     }
   }
 
@@ -93,7 +112,7 @@ final class DeterministicJdk {
       }
     }
     throw new IllegalStateException(
-        "This JDK has no method sun.misc.Unsafe." + name + ", which simulations need. Use JDK 17.");
+        "This JDK has no method sun.misc.Unsafe." + name + ", which simulations need. Use JDK 25.");
   }
 
   private static boolean acceptsArguments(Method method, Object[] arguments) {

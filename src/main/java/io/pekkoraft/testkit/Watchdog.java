@@ -177,7 +177,7 @@ public final class Watchdog {
       return;
     }
     var cpuNanos = cpuNanos();
-    var info = THREADS.getThreadInfo(thread.getId());
+    var info = THREADS.getThreadInfo(thread.threadId());
     var isInNative = info != null && info.isInNative();
     nanosWithoutProgress += chargedNanos(thread.getState(), isInNative, cpuNanos - lastCpuNanos);
     lastCpuNanos = cpuNanos;
@@ -242,20 +242,19 @@ public final class Watchdog {
   private void printOtherThreads() {
     var text = new StringBuilder("A thread hangs. The other threads of the JVM are:");
     Thread.getAllStackTraces()
-        .forEach(
-            (other, stack) -> {
-              if (other != thread && other != Thread.currentThread()) {
-                text.append("\n\"%s\" %s".formatted(other.getName(), other.getState()));
-                for (var frame : stack) {
-                  text.append("\n\tat ").append(frame);
-                }
-              }
-            });
+        .forEach((other, stack) -> {
+          if (other != thread && other != Thread.currentThread()) {
+            text.append("\n\"%s\" %s".formatted(other.getName(), other.getState()));
+            for (var frame : stack) {
+              text.append("\n\tat ").append(frame);
+            }
+          }
+        });
     System.out.println(text);
   }
 
   private long cpuNanos() {
-    return THREADS.getThreadCpuTime(thread.getId());
+    return THREADS.getThreadCpuTime(thread.threadId());
   }
 
   private static ScheduledThreadPoolExecutor newSampler() {

@@ -75,7 +75,7 @@ class WithoutRocksDbTest {
     var jar = stubOfRocksDb("11.1.2");
 
     assertThatThrownBy(() -> startWith("pekko-raft", List.of(jar)))
-        .hasMessageContainingAll("has RocksDB 11.1.2", "<version>11.8.1</version>");
+        .hasMessageContainingAll("has RocksDB 11.1.2", "<version>11.14.0</version>");
     assertThat(data()).doesNotExist();
   }
 

@@ -194,13 +194,12 @@ final class Nodes implements AutoCloseable {
 
   /** On a starved machine, a node may lose its lease. It is then restarted, as in production. */
   private synchronized void restartDownedNodes() {
-    running.forEach(
-        (node, system) -> {
-          if (system.whenTerminated().isCompleted()) {
-            System.out.println("n" + node + " has stopped by itself, and is restarted.");
-            start(node);
-          }
-        });
+    running.forEach((node, system) -> {
+      if (system.whenTerminated().isCompleted()) {
+        System.out.println("n" + node + " has stopped by itself, and is restarted.");
+        start(node);
+      }
+    });
   }
 
   /** Sends a request through the nodes in turn until it succeeds. A failed assertion ends it. */
@@ -257,17 +256,16 @@ final class Nodes implements AutoCloseable {
 
   /** The node that leads the first event group. */
   int leader() throws Exception {
-    return ask(
-        node -> {
-          var status = await(ClusterMonitor.get(node).status());
-          return status.groups().stream()
-              .filter(group -> group.name().equals(RaftStore.groupName(0)))
-              .flatMap(group -> group.replicas().stream())
-              .filter(ClusterStatus.Replica::leader)
-              .map(replica -> Integer.valueOf(replica.node().substring("n".length())))
-              .findFirst()
-              .orElseThrow();
-        });
+    return ask(node -> {
+      var status = await(ClusterMonitor.get(node).status());
+      return status.groups().stream()
+          .filter(group -> group.name().equals(RaftStore.groupName(0)))
+          .flatMap(group -> group.replicas().stream())
+          .filter(ClusterStatus.Replica::leader)
+          .map(replica -> Integer.valueOf(replica.node().substring("n".length())))
+          .findFirst()
+          .orElseThrow();
+    });
   }
 
   @Override

@@ -63,7 +63,7 @@ final class SeededUuids extends SecureRandomSpi {
           callUnsafe("staticFieldBase", field),
           callUnsafe("staticFieldOffset", field));
     } catch (ClassNotFoundException e) {
-      throw new IllegalStateException("This JDK creates UUIDs in another way. Use JDK 17.", e);
+      throw new IllegalStateException("This JDK creates UUIDs in another way. Use JDK 25.", e);
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.pekkoraft.tool.cli;
 
 import java.io.BufferedWriter;
-import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.FilterOutputStream;
@@ -35,20 +34,10 @@ final class StandardOutput extends PrintWriter {
     return to(new FileOutputStream(FileDescriptor.out));
   }
 
-  /**
-   * Returns whether both standard input and standard output are connected to a terminal. In JDK 22
-   * and later, a console may exist even if the output is a pipe, so {@code Console.isTerminal} is
-   * checked as well. That method does not exist in JDK 17, so it is called by reflection.
-   */
+  /** Returns whether both standard input and standard output are connected to a terminal. */
   static boolean isTerminal() {
     var console = System.console();
-    try {
-      return console != null
-          && (Runtime.version().feature() < 22
-              || (boolean) Console.class.getMethod("isTerminal").invoke(console));
-    } catch (ReflectiveOperationException e) {
-      return false;
-    }
+    return console != null && console.isTerminal();
   }
 
   private static final class ThrowingStream extends FilterOutputStream {

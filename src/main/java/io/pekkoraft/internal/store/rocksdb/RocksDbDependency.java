@@ -13,7 +13,7 @@ public final class RocksDbDependency {
    * The RocksDB version against which the tests run. It must be the same as {@code rocksdb.version}
    * in the POM.
    */
-  static final String TESTED_VERSION = "11.8.1";
+  static final String TESTED_VERSION = "11.14.0";
 
   private static final String LINES_TO_ADD =
       """

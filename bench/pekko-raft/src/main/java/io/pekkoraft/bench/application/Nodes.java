@@ -34,10 +34,6 @@ final class Nodes implements AutoCloseable {
       var command = new ArrayList<>(launcher);
       // A compiler thread that ends would take its processor time out of the results.
       command.addAll(List.of("java", "-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"));
-      if (Runtime.getRuntime().availableProcessors() <= 2) {
-        // Otherwise Pekko's Java ask starts a thread for each reply.
-        command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
-      }
       command.addAll(jvmOptions);
       command.addAll(setup.jvmOptions());
       command.addAll(

@@ -236,7 +236,8 @@ class ReadBackComparisonTest {
     assertThat(difference(new Basket(Set.of(cheap, new Line(), new Line()), Set.of()))).isEmpty();
     assertThat(difference(new Basket(Set.of(cheap, new Discounted()), Set.of())))
         .contains("Basket.lines loses an element of the type Discounted");
-    assertThat(difference(new Basket(Set.of(), Set.of(new Anything(5L)))))
+    // The set needs two elements, because Set.of declares a single element to be ordered.
+    assertThat(difference(new Basket(Set.of(), Set.of(new Anything(5L), new Anything("a")))))
         .contains("Basket.things loses an element of the type Anything");
   }
 

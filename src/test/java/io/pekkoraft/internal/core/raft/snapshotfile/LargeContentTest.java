@@ -80,6 +80,6 @@ class LargeContentTest {
   }
 
   private static long allocatedBytes() {
-    return THREADS.getThreadAllocatedBytes(Thread.currentThread().getId());
+    return THREADS.getThreadAllocatedBytes(Thread.currentThread().threadId());
   }
 }
